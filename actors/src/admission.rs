@@ -1,20 +1,20 @@
 //! The admission actor, which runs on a sale's leader and admits visitors from the waiting room.
 //!
-//! Four times a second it samples the sale, asks `onsale_core::waiting_room::pace` how many visitors to admit, applies the
-//! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
-//! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is set.
+//! Four times a second it samples the sale, asks `onsale_core::waiting_room::pace` how many visitors to admit, applies
+//! the operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
+//! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is
+//! set.
 
 mod payments;
 
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_core::waiting_room::pace::{AdmissionPacer, LoadSample};
 use onsale_domain::command::{Command, Request};
 use onsale_units::lock;
@@ -98,18 +98,14 @@ impl AdmissionRates {
 
     /// Returns the number of ticks that became due since the current one began. They are coalesced into one.
     pub fn pending_ticks(&self) -> u64 {
-        self.tick_counter().load(Ordering::Relaxed)
+        lock(&self.ticks_due).load(Ordering::Relaxed)
     }
 
     /// Installs a new counter, because the previous actor's timer may still increment the old one.
     fn reset_ticks(&self) -> Arc<AtomicU64> {
-        let mut counter = self.tick_counter();
+        let mut counter = lock(&self.ticks_due);
         *counter = Arc::default();
         Arc::clone(&counter)
-    }
-
-    fn tick_counter(&self) -> MutexGuard<'_, Arc<AtomicU64>> {
-        lock(&self.ticks_due)
     }
 
     fn publish_pace(&self, pace: &AdmissionPacer, is_halted: bool) {
@@ -232,8 +228,7 @@ impl Actor for Admission {
 
     async fn post_stop(&self, _: ActorRef<Tick>, state: &mut State) -> Result<(), ActorProcessingErr> {
         state.sale.admission_rates().reset();
-        let leader_tasks = &state.sale.shared.leader_tasks;
-        leader_tasks.mark_stopped(LeaderTask::Admission);
+        state.sale.shared.leader_tasks.mark_stopped(LeaderTask::Admission);
         Ok(())
     }
 }
@@ -246,15 +241,11 @@ async fn tick(admission: ActorRef<Tick>, ticks_due: Arc<AtomicU64>) {
     loop {
         timer.tick().await;
         let is_first = ticks_due.fetch_add(1, Ordering::Relaxed) == 0;
-        if !is_alive(&admission) || (is_first && admission.send_message(Tick).is_err()) {
+        let has_stopped = matches!(admission.get_status(), ActorStatus::Stopping | ActorStatus::Stopped);
+        if has_stopped || (is_first && admission.send_message(Tick).is_err()) {
             return;
         }
     }
-}
-
-fn is_alive(admission: &ActorRef<Tick>) -> bool {
-    let status = admission.get_status();
-    !matches!(status, ActorStatus::Stopping | ActorStatus::Stopped)
 }
 
 impl State {
@@ -313,7 +304,7 @@ impl State {
         }
     }
 
-    /// This reads every pass, so it is skipped while there are plenty of tickets, or none.
+    /// Returns `WaitingRoom::unwanted_tickets`. It reads every pass, so it runs only while few tickets are left.
     async fn unwanted_tickets(&self, room: &RoomView, pass_tickets: u16) -> Option<u64> {
         let promised = room.census.active * u64::from(pass_tickets);
         if room.census.waiting == 0 || !(1..2 * promised).contains(&u64::from(room.free)) {
@@ -324,14 +315,7 @@ impl State {
     }
 
     async fn release(&self, up_to: u64) {
-        // Partner, channel and key 0 mark a command that the node itself issues.
-        let request = Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key: IdempotencyKey(0),
-            hash: 0,
-            command: Command::ReleaseVisitors { up_to },
-        };
+        let request = Request::internal(Command::ReleaseVisitors { up_to });
         let mut records = Vec::new();
         if record::encode(&request, &mut records).is_err() {
             return;

@@ -28,7 +28,6 @@ pub trait ArchivedBytes: Send + Sync {
     fn read(&self) -> io::Result<Vec<u8>>;
 }
 
-/// A cached summary of an archived sale.
 pub struct CachedSummary {
     pub content: Box<dyn Any + Send + Sync>,
     /// The Unix time at which the summary expires and must be recomputed.

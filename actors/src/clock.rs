@@ -8,6 +8,7 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::bugs::{Bug, planted};
@@ -81,25 +82,19 @@ impl DisciplinedClock {
     /// Steers the clock towards the median of a majority of the nodes' wall clocks, in Unix milliseconds.
     pub fn steer_towards(&self, median_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
-        if let Ok(mut state) = self.state.lock() {
-            state.follow(elapsed_ms, median_ms);
-            self.is_set.store(true, Ordering::Release);
-        }
+        lock(&self.state).steer_towards(elapsed_ms, median_ms);
+        self.is_set.store(true, Ordering::Release);
     }
 
     /// Moves the clock at once, in either direction. A clock that was not set stays so.
     pub fn step(&self, to_ms: u64) {
-        if let Ok(mut state) = self.state.lock() {
-            state.step(self.elapsed_ms(), to_ms);
-        }
+        lock(&self.state).step(self.elapsed_ms(), to_ms);
     }
 
     /// Records the latest wall time of any node, in Unix milliseconds.
     pub fn observe_latest(&self, latest_ms: u64) {
         let elapsed_ms = self.elapsed_ms();
-        if let Ok(mut state) = self.state.lock() {
-            state.hear(elapsed_ms, latest_ms);
-        }
+        lock(&self.state).observe_latest(elapsed_ms, latest_ms);
     }
 
     fn elapsed_ms(&self) -> u64 {
@@ -110,13 +105,12 @@ impl DisciplinedClock {
 impl Clock for DisciplinedClock {
     fn now_ms(&self) -> u64 {
         let elapsed_ms = self.elapsed_ms();
-        // The lock guards only arithmetic that does not panic, so it is never poisoned and 0 is never returned.
-        self.state.lock().map_or(0, |mut state| state.now_ms(elapsed_ms))
+        lock(&self.state).now_ms(elapsed_ms)
     }
 
     fn latest_ms(&self) -> u64 {
         let elapsed_ms = self.elapsed_ms();
-        self.state.lock().map_or(0, |mut state| state.latest_ms(elapsed_ms))
+        lock(&self.state).latest_ms(elapsed_ms)
     }
 
     fn is_set(&self) -> bool {
@@ -176,7 +170,7 @@ impl Discipline {
     }
 
     /// Records the latest wall time of any node.
-    pub fn hear(&mut self, elapsed_ms: u64, latest_ms: u64) {
+    pub fn observe_latest(&mut self, elapsed_ms: u64, latest_ms: u64) {
         (self.wall_max_ms, self.wall_max_at_ms) = (latest_ms, elapsed_ms);
     }
 
@@ -185,7 +179,7 @@ impl Discipline {
     }
 
     /// Steps to the first median, and slews towards each later one.
-    pub fn follow(&mut self, elapsed_ms: u64, median_ms: u64) {
+    pub fn steer_towards(&mut self, elapsed_ms: u64, median_ms: u64) {
         let now_ms = self.now_ms(elapsed_ms);
         if !self.is_synced || planted(Bug::WallClockStamps) {
             self.is_synced = true;
@@ -216,10 +210,10 @@ mod tests {
     #[test]
     fn the_first_median_sets_the_clock_and_later_ones_slew_it() {
         let mut clock = Discipline::new(1_000_000);
-        clock.follow(0, 2_000_000);
+        clock.steer_towards(0, 2_000_000);
         assert_eq!(clock.now_ms(1000), 2_001_000);
         // A median two hours ahead moves it by one percent, not by two hours.
-        clock.follow(1000, 2_001_000 + 7_200_000);
+        clock.steer_towards(1000, 2_001_000 + 7_200_000);
         assert_eq!(clock.now_ms(2000), 2_002_010);
         assert_eq!(clock.now_ms(102_000), 2_103_010);
     }
@@ -227,19 +221,19 @@ mod tests {
     #[test]
     fn the_latest_wall_clock_is_known_while_this_one_is_behind() {
         let mut clock = Discipline::new(5_000);
-        clock.follow(0, 5_000);
-        clock.hear(0, 900_000);
+        clock.steer_towards(0, 5_000);
+        clock.observe_latest(0, 900_000);
         assert_eq!(clock.now_ms(1000), 6_000);
         assert_eq!(clock.latest_ms(1000), 901_000);
-        clock.hear(2000, 4_000);
+        clock.observe_latest(2000, 4_000);
         assert_eq!(clock.latest_ms(2000), 7_000);
     }
 
     #[test]
     fn a_median_behind_never_turns_the_clock_back() {
         let mut clock = Discipline::new(0);
-        clock.follow(0, 1_000_000);
-        clock.follow(10, 500_000);
+        clock.steer_towards(0, 1_000_000);
+        clock.steer_towards(10, 500_000);
         let mut last = 0;
         for elapsed in 10..5000 {
             let now = clock.now_ms(elapsed);
@@ -252,8 +246,8 @@ mod tests {
     #[test]
     fn many_readings_slew_as_much_as_one() {
         let mut clock = Discipline::new(0);
-        clock.follow(0, 1_000);
-        clock.follow(0, 1_100);
+        clock.steer_towards(0, 1_000);
+        clock.steer_towards(0, 1_100);
         for elapsed in 1..=10_000 {
             clock.now_ms(elapsed);
         }
@@ -283,7 +277,7 @@ mod tests {
         };
         let mut room = WaitingRoom::new(1, plan).expect("a valid plan");
         let mut clock = Discipline::new(NOW_MS);
-        clock.follow(0, NOW_MS);
+        clock.steer_towards(0, NOW_MS);
         for visitor in 0..100 {
             let arrival = Arrival {
                 visitor: VisitorId(visitor),
@@ -299,7 +293,7 @@ mod tests {
         for elapsed_ms in (0..700_000).step_by(250) {
             // The wall clocks jump forward or back every five minutes.
             let leap_ms = if (elapsed_ms / 300_000) % 2 == 0 { leap_ms } else { 0 };
-            clock.follow(elapsed_ms, NOW_MS + elapsed_ms + leap_ms);
+            clock.steer_towards(elapsed_ms, NOW_MS + elapsed_ms + leap_ms);
             let now_ms = clock.now_ms(elapsed_ms);
             room.run_timers(now_ms);
             if room.is_open() && opened_ms.is_none() {

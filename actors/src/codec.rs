@@ -14,15 +14,46 @@ pub mod snapshot;
 pub mod venue;
 pub mod waiting_room;
 
+use bytes::BufMut as _;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::{Packed, Rejection};
+
+#[inline]
+fn put_run(run: &SeatRun, out: &mut Vec<u8>) {
+    let SeatRun { section, count, first } = *run;
+    out.put_u16_le(section);
+    out.put_u16_le(count);
+    out.put_u32_le(first);
+}
+
+#[inline]
+fn read_run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
+    Some(SeatRun { section: fields.u16()?, count: fields.u16()?, first: fields.u32()? })
+}
+
+/// Every rejection packs into the same fields. The meaning of `a` and `b` depends on `reason`.
+#[inline]
+fn put_packed_rejection(rejection: Rejection, out: &mut Vec<u8>) {
+    let Packed { reason, section, seat, a, b } = rejection.pack();
+    out.put_u16_le(reason);
+    out.put_u16_le(section);
+    out.put_u32_le(seat);
+    out.put_u64_le(a);
+    out.put_u64_le(b);
+}
+
+fn read_rejection(fields: &mut FieldReader<'_>) -> Option<Rejection> {
+    let (reason, section, seat) = (fields.u16()?, fields.u16()?, fields.u32()?);
+    Rejection::unpack(Packed { reason, section, seat, a: fields.u64()?, b: fields.u64()? })
+}
+
 /// Reads little-endian fields off the front of a slice; `None` once it is too short.
 pub(crate) struct FieldReader<'a>(pub &'a [u8]);
 
 impl<'a> FieldReader<'a> {
     #[inline]
     pub fn take(&mut self, len: usize) -> Option<&'a [u8]> {
-        let (front, rest) = self.0.split_at_checked(len)?;
-        self.0 = rest;
-        Some(front)
+        self.0.split_off(..len)
     }
 
     #[inline]

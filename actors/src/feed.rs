@@ -34,7 +34,7 @@ const FEED_MAX: usize = 65_536;
 const CHANGES_MAX: usize = 500_000;
 
 /// The maximum number of dropped hold endings to keep. It matches the number of buyers whose behaviour a node tracks.
-const MISSED_MAX: usize = 1 << 16;
+const DROPPED_ENDINGS_MAX: usize = 1 << 16;
 
 /// The most recent dropped changes that ended a hold. Unlike orders, they cannot be recovered from the sale's state.
 #[derive(Clone, Default)]
@@ -45,7 +45,7 @@ impl DroppedHoldEndings {
         let mut facts = lock(&self.0);
         for Change { fact, .. } in changes {
             if matches!(fact, Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }) {
-                if facts.len() == MISSED_MAX {
+                if facts.len() == DROPPED_ENDINGS_MAX {
                     facts.pop_front();
                 }
                 facts.push_back(*fact);
@@ -66,7 +66,7 @@ pub(crate) struct FeedSender {
     sender: Arc<std::sync::OnceLock<mpsc::Sender<FeedItem>>>,
     capacity: Arc<Semaphore>,
     gaps: Gaps,
-    pub missed: DroppedHoldEndings,
+    pub dropped_endings: DroppedHoldEndings,
 }
 
 impl Default for FeedSender {
@@ -75,7 +75,7 @@ impl Default for FeedSender {
             sender: Arc::default(),
             capacity: Arc::new(Semaphore::new(CHANGES_MAX)),
             gaps: Gaps::default(),
-            missed: DroppedHoldEndings::default(),
+            dropped_endings: DroppedHoldEndings::default(),
         }
     }
 }
@@ -103,7 +103,7 @@ impl FeedSender {
         }
         if gaps.contains(&sale) || !self.send(sender, sale, changes) {
             gaps.insert(sale);
-            self.missed.keep(changes);
+            self.dropped_endings.keep(changes);
         }
     }
 
@@ -167,9 +167,9 @@ mod tests {
         };
         let changes: Vec<Change> = (0..CHANGES_MAX).map(expired).collect();
         sender.offer(SaleId(1), &changes);
-        assert!(sender.missed.take().is_empty(), "there was room");
+        assert!(sender.dropped_endings.take().is_empty(), "there was room");
         sender.offer(SaleId(1), &changes);
-        let latest = changes[CHANGES_MAX - MISSED_MAX..].iter().map(|change| change.fact);
-        assert!(latest.eq(sender.missed.take()));
+        let latest = changes[CHANGES_MAX - DROPPED_ENDINGS_MAX..].iter().map(|change| change.fact);
+        assert!(latest.eq(sender.dropped_endings.take()));
     }
 }

@@ -18,8 +18,8 @@ pub(crate) enum LeaderTask {
     Admission = 1,
     /// Makes pending requests to payment providers.
     Payments = 2,
-    /// The outbox worker, which runs bulk operations on orders and delivers notifications.
-    Errands = 4,
+    /// Runs bulk operations on orders and delivers notifications.
+    Outbox = 4,
     /// Delivers messages to other actors.
     Relay = 8,
     /// Carries out the updates from a series.
@@ -28,13 +28,13 @@ pub(crate) enum LeaderTask {
 
 impl LeaderTask {
     const ALL: [LeaderTask; 5] =
-        [LeaderTask::Admission, LeaderTask::Payments, LeaderTask::Errands, LeaderTask::Relay, LeaderTask::Series];
+        [LeaderTask::Admission, LeaderTask::Payments, LeaderTask::Outbox, LeaderTask::Relay, LeaderTask::Series];
 
     fn is_needed(self, sale: &Sale) -> bool {
         match self {
             LeaderTask::Admission => sale.room().is_some(),
             LeaderTask::Payments => sale.has_payments_due(),
-            LeaderTask::Errands => sale.has_background_work(),
+            LeaderTask::Outbox => sale.has_background_work(),
             LeaderTask::Relay => relay::is_needed(sale),
             LeaderTask::Series => sale.next_series_update().is_some(),
         }
@@ -47,7 +47,7 @@ impl LeaderTask {
                 let (halt, providers) = (context.halt_switch.clone(), Arc::clone(&context.providers));
                 return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
-            LeaderTask::Errands => outbox_worker::run(sale, Arc::clone(&context.destinations)).boxed(),
+            LeaderTask::Outbox => outbox_worker::run(sale, Arc::clone(&context.destinations)).boxed(),
             LeaderTask::Payments => payment_worker::run(sale, Arc::clone(&context.providers)).boxed(),
             LeaderTask::Series => series_worker::run(sale, Arc::clone(&context.series_editor)).boxed(),
             LeaderTask::Relay => relay::run(sale, Arc::clone(&context.events)).boxed(),

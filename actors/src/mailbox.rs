@@ -55,7 +55,6 @@ struct Queues<M, N> {
     deferred_weight: usize,
     /// The weight that `try_send_weighted` queues before it wakes the actor. See `set_wake_threshold`.
     awaited_weight: usize,
-    /// Whether a sender is waiting for space.
     has_waiters: bool,
     is_closed: bool,
 }
@@ -82,6 +81,12 @@ impl<M, N> Default for Inbox<M, N> {
 
 /// The total weight at which deferred messages wake the actor.
 const DEFERRED_MAX: usize = 128;
+
+/// What a sender does if the queue is full.
+enum IfFull {
+    Fail,
+    Wait,
+}
 
 /// When a message wakes the actor. The numbers are the message's weight.
 #[derive(Clone, Copy)]
@@ -121,12 +126,12 @@ impl<M, N> Mailbox<M, N> {
 
     /// Queues a message unless the queue is full.
     pub fn try_send(&self, message: M) -> Result<(), TrySendError<M>> {
-        self.push(message, false, Wake::Now)
+        self.push(message, IfFull::Fail, Wake::Now)
     }
 
     /// Like `try_send`, but does not wake the actor while it waits for more weight.
     pub(crate) fn try_send_weighted(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
-        self.push(message, false, Wake::WhenEnough(weight))
+        self.push(message, IfFull::Fail, Wake::WhenEnough(weight))
     }
 
     /// Called by the actor: until its next `take`, `try_send_weighted` wakes it only once this weight has been added.
@@ -178,7 +183,7 @@ impl<M, N> Mailbox<M, N> {
         loop {
             // Register before checking the queue, so that a notification in between is not lost.
             let has_space = self.has_space.notified();
-            match self.push(message, true, wake) {
+            match self.push(message, IfFull::Wait, wake) {
                 Ok(()) => return Ok(()),
                 Err(TrySendError::Closed(message)) => return Err(SendError(message)),
                 Err(TrySendError::Full(unsent)) => message = unsent,
@@ -259,13 +264,13 @@ impl<M, N> Mailbox<M, N> {
         remaining
     }
 
-    fn push(&self, message: M, sender_waits: bool, wake: Wake) -> Result<(), TrySendError<M>> {
+    fn push(&self, message: M, if_full: IfFull, wake: Wake) -> Result<(), TrySendError<M>> {
         let mut queues = self.lock();
         if queues.is_closed {
             return Err(TrySendError::Closed(message));
         }
         if queues.messages.len() >= self.messages_max {
-            queues.has_waiters |= sender_waits;
+            queues.has_waiters |= matches!(if_full, IfFull::Wait);
             return Err(TrySendError::Full(message));
         }
         queues.messages.push_back(message);

@@ -40,7 +40,7 @@ pub struct SaleMetrics {
     loads: IntCounter,
     peak_load: IntGauge,
     actors_failed: IntCounter,
-    /// In the order of `Size::ALL`.
+    /// Indexed by `Size`.
     by_size: [SizeCounters; 3],
 }
 
@@ -171,12 +171,7 @@ impl SaleMetrics {
     }
 
     fn counters(&self, size: Size) -> &SizeCounters {
-        let [small, middle, large] = &self.by_size;
-        match size {
-            Size::Small => small,
-            Size::Middle => middle,
-            Size::Large => large,
-        }
+        &self.by_size[size as usize]
     }
 
     pub(crate) fn observe_peak_load(&self, is_on: bool) {

@@ -51,14 +51,12 @@ pub trait ClusterAccess: Send + Sync {
     /// Calls `Sales::take_step` at the group's leader, once.
     async fn take_step(&self, group: GroupId, sale: SaleId, step: MoveStep) -> Option<TakeStepResponse>;
 
-    /// Returns the maximum size of a proposal.
     fn entry_bytes_max(&self) -> usize;
 }
 
 /// Builds a sale's new state from its state at the fence. An error rolls the move back.
 pub type Rewrite = Box<dyn FnOnce(&SaleImage) -> Result<Sale, String> + Send>;
 
-/// Statistics of a committed move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MoveStats {
     pub from: GroupId,

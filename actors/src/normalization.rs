@@ -28,8 +28,16 @@ struct Index {
     prices: Arc<PriceList>,
     types: Names,
     members: Names,
-    /// Sorted triples of the hash of a code's normalised form, the index in `audiences`, and the code's index there.
-    codes: Vec<(u64, u32, u32)>,
+    codes: Vec<CodeEntry>,
+}
+
+/// Locates a promo code by the hash of its normalised form, by which the entries are sorted.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CodeEntry {
+    hash: u64,
+    /// The index in `audiences`, and the code's index there.
+    audience: u32,
+    at: u32,
 }
 
 impl NameNormaliser {
@@ -131,7 +139,7 @@ impl Index {
         let mut codes = Vec::new();
         for (audience, buyers) in (0..).zip(audiences(&prices.list)) {
             for (at, code) in (0..).zip(&buyers.codes) {
-                codes.extend(hashes(code).map(|hash| (hash, audience, at)));
+                codes.extend(hashes(code).map(|hash| CodeEntry { hash, audience, at }));
             }
         }
         codes.sort_unstable();
@@ -155,10 +163,10 @@ impl Index {
     fn code(&self, typed: &str) -> Option<ShortString> {
         // Find the codes whose normalised hash matches, and then pick the one that was meant.
         let entries = hashes(typed).flat_map(|hash| {
-            let first = self.codes.partition_point(|entry| entry.0 < hash);
-            self.codes[first..].iter().take_while(move |entry| entry.0 == hash)
+            let first = self.codes.partition_point(|entry| entry.hash < hash);
+            self.codes[first..].iter().take_while(move |entry| entry.hash == hash)
         });
-        let similar = entries.take(SIMILAR_MAX).filter_map(|(_, audience, at)| {
+        let similar = entries.take(SIMILAR_MAX).filter_map(|CodeEntry { audience, at, .. }| {
             let buyers = audiences(&self.prices.list).nth(*audience as usize)?;
             buyers.codes.get(*at as usize)
         });
@@ -194,18 +202,17 @@ fn respell_service(sale: &Sale, partner: PartnerId, service: &mut Service, recor
             *referral = codes[find_referral(&codes, referral)?].clone();
         }
         Service::JoinGroup { name, .. } => *name = group_name(sale, partner, name)?,
-        Service::MakeDeal { ask: request } => {
+        Service::MakeDeal { params } => {
             // The record carries a key for each possible spelling of the voucher's code. Use the one that exists.
             let mut keys = NormalizationTrailer::of(record)?.voucher_keys();
             let key = keys.find(|key| sale.voucher(*key).is_some())?;
-            request.deal = Deal::Voucher { key };
+            params.deal = Deal::Voucher { key };
         }
         _ => return None,
     }
     Some(())
 }
 
-/// Returns the position of the referral code that `typed` means.
 pub fn find_referral(codes: &[String], typed: &str) -> Option<usize> {
     let exact = codes.iter().position(|it| it.eq_ignore_ascii_case(typed));
     exact.or_else(|| Names::of_codes(codes).find(typed))

@@ -20,7 +20,6 @@ use crate::leader_task::LeaderTask;
 pub use crate::payment_worker::{propose, propose_with_key};
 use crate::sale::SaleHandle;
 
-/// The destinations that a node is configured with.
 #[async_trait]
 pub trait Destinations: Send + Sync {
     /// Delivers the messages that are due at a position. A long delivery stores its progress with `propose`, and is
@@ -43,12 +42,13 @@ pub(crate) type DestinationsSlot = Arc<OnceLock<Arc<dyn Destinations>>>;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
 
-/// Delivery resumes after this time if the transfer fails.
+/// How long delivery pauses for a transfer of leadership. It resumes if the transfer fails.
 const PAUSE: Duration = Duration::from_secs(3);
 
-/// A sale's messages in flight.
+/// Tracks a sale's deliveries in flight, so that a transfer of leadership can wait for them.
 #[derive(Default)]
 pub(crate) struct Deliveries {
+    /// Each delivery holds a clone.
     permits: Arc<()>,
     paused_until: Option<Instant>,
 }
@@ -82,9 +82,9 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
     loop {
         let read = sale.read_as_leader(|sale, now_ms| {
             let due = Vec::from_iter(sale.pending_destinations().map(|it| it.destination.clone()));
-            (sale.has_background_work(), sale.is_sweep_due(now_ms), due)
+            sale.has_background_work().then(|| (sale.is_sweep_due(now_ms), due))
         });
-        let Ok(Some((true, is_sweep_due, names))) = read.await else {
+        let Ok(Some(Some((is_sweep_due, names)))) = read.await else {
             break;
         };
         tasks.retain(|_, task| !task.is_finished());
@@ -100,7 +100,7 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
         }
     }
     tasks.values().for_each(JoinHandle::abort);
-    sale.shared.leader_tasks.mark_stopped(LeaderTask::Errands);
+    sale.shared.leader_tasks.mark_stopped(LeaderTask::Outbox);
 }
 
 /// Delivers all pending notifications to one destination, retrying indefinitely with exponential backoff.

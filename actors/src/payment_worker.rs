@@ -18,7 +18,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::orders::Money;
 use onsale_core::price::ShortString;
 use onsale_domain::Sale;
@@ -41,7 +41,7 @@ pub trait Providers: Send + Sync {
     /// respond.
     async fn settle(&self, sale: SaleId, due: &PaymentTask, terms: PaymentLookup) -> Option<Vec<Command<'static>>>;
 
-    /// Returns the holders of the accounts that a sale offers.
+    /// Returns who holds each payment account that a sale offers.
     fn holdings(&self, _sale: SaleId, _currency: &str) -> Vec<Holding> {
         Vec::new()
     }
@@ -151,7 +151,7 @@ pub(crate) async fn run(sale: SaleHandle, providers: ProvidersSlot) {
     sale.shared.leader_tasks.mark_stopped(LeaderTask::Payments);
 }
 
-/// Tells the sale who holds its accounts, if it does not know or that has changed. Returns `None` if it cannot tell.
+/// Records new or changed holders of the sale's payment accounts. Returns `None` if they cannot be read.
 async fn record_holders(sale: &SaleHandle, providers: &ProvidersSlot) -> Option<()> {
     let (id, providers) = (sale.id(), Arc::clone(providers.get()?));
     let read = sale.read_as_leader(move |sale, _| unrecorded_holdings(id, sale, &*providers));
@@ -162,14 +162,14 @@ async fn record_holders(sale: &SaleHandle, providers: &ProvidersSlot) -> Option<
     Some(())
 }
 
-/// Returns the holdings of a sale's accounts that differ from its records.
 pub(crate) fn unrecorded_holdings(id: SaleId, sale: &Sale, providers: &dyn Providers) -> Vec<Holding> {
     let mut holdings = sale.price_list().map_or(Vec::new(), |(_, it)| providers.holdings(id, &it.list.currency));
     holdings.retain(|it| sale.extensions().holders.is_new(it));
     holdings
 }
 
-/// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to wait for.
+/// Fills the lanes with what is due. Returns the schedule and the sale's log level, or `None` if there is nothing to
+/// wait for.
 async fn refill(
     sale: &SaleHandle,
     mut schedule: Schedule,
@@ -221,15 +221,14 @@ async fn run_job(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u3
 
 /// Proposes a command, and returns whether it was applied or rejected. If not, the work stays pending.
 pub async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
-    propose_with_key(sale, IdempotencyKey(0), command).await
+    propose_with_key(sale, IdempotencyKey::NONE, command).await
 }
 
 const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Like `propose`, for a command whose outcome is remembered. The sale refuses those without a key.
 pub async fn propose_with_key(sale: &SaleHandle, key: IdempotencyKey, command: Command<'static>) -> bool {
-    // Partner and channel 0 mark a command that the node itself issues.
-    let request = Request { partner: PartnerId(0), channel: ChannelId(0), key, hash: 0, command };
+    let request = Request { key, ..Request::internal(command) };
     let mut records = Vec::new();
     if record::encode(&request, &mut records).is_err() {
         return false;

@@ -1,7 +1,7 @@
 //! The relay: the leader task that delivers an actor's messages, and aborts its overdue transactions.
 //!
-//! Its work is derived from replicated state (`onsale_domain::protocol`), so the next leader continues. Each peer has a task of
-//! its own, so one that does not respond delays no other.
+//! Its work is derived from replicated state (`onsale_domain::protocol`), so the next leader continues. Each peer has a
+//! task of its own, so one that does not respond delays no other.
 
 pub mod legacy;
 
@@ -41,7 +41,7 @@ pub trait SaleClient: Send + Sync {
 /// Set once, when the node has started.
 pub(crate) type SaleClientSlot = Arc<OnceLock<Arc<dyn SaleClient>>>;
 
-/// The pause between two looks at the actor doubles from the first to the second while there is nothing to start.
+/// The polling interval doubles from the minimum to the maximum while there is no job to start.
 const POLL_MIN: Duration = Duration::from_millis(2);
 const POLL_MAX: Duration = Duration::from_millis(32);
 /// The delay after a job that made no progress.
@@ -59,6 +59,7 @@ enum Key {
     Legacy(legacy::Key),
 }
 
+/// `resolved_term` is the term of the last forced takeover from which the actor has recovered.
 enum Job {
     Expire { resolved_term: u64 },
     Import(Box<Service>),
@@ -83,7 +84,8 @@ pub async fn deliver(actors: &dyn SaleClient, batch: &Batch) -> bool {
     actors.ask(batch.from, &batch.acknowledgement(is_gone)).await == StepReply::Done
 }
 
-/// Returns the jobs that can start beside the `busy` ones. They begin after `last` and wrap around, so that none starves.
+/// Returns the jobs that can start beside the `busy` ones. They begin after `last` and wrap around, so that none
+/// starves.
 fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) -> Vec<(Key, Job)> {
     let protocol = sale.protocol();
     let mut keys = Vec::from_iter(protocol.overdue(now_ms).next().map(|_| Key::Expiry));
@@ -110,14 +112,14 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
 
 async fn perform(actors: Arc<dyn SaleClient>, actor: SaleId, job: Job) {
     let has_advanced = match job {
-        // A takeover may have lost the decision to commit, so the resolver asks the participants first.
+        // A takeover may have lost a decision to commit, so nothing expires until the actor has recovered.
         Job::Expire { resolved_term } => {
             resolved_term >= actors.takeover_term()
                 && actors.ask(actor, &Service::ExpireTransactions).await == StepReply::Done
         }
         Job::Import(command) => actors.ask(actor, &command).await == StepReply::Done,
         Job::AdvanceSeasons => actors.ask(actor, &Service::AdvanceSeasons).await == StepReply::Done,
-        // It may also have lost the report that a card is spent.
+        // A takeover may also have lost the report that a gift card is spent.
         Job::Deliver { batch, resolved_term } => {
             (resolved_term >= actors.takeover_term() || !batch.grants_gift_card()) && deliver(&*actors, &batch).await
         }

@@ -55,7 +55,6 @@ const PEAK_FLUSH_TICKS: u32 = 20;
 /// How long a creation waits for its group to reach the lowest served log level.
 const RAISE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The sales of a node.
 pub struct Sales {
     context: SaleContext,
     supervisor: ActorCell,
@@ -63,8 +62,7 @@ pub struct Sales {
     /// The callers that wait for a creation that this node has proposed. The number of API calls bounds it.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
     next_creation: AtomicU64,
-    /// The version of the log format that the cluster uses (its *log level*). This node raises the groups that it leads
-    /// to that level.
+    /// The cluster's log level, to which this node raises the groups that it leads.
     cluster_level: level::GroupLevel,
     /// The sales of a group below this level act as followers.
     served_level: level::GroupLevel,
@@ -128,7 +126,7 @@ impl Sales {
             events: Default::default(),
             archive: Default::default(),
             in_memory: Default::default(),
-            archivings: Default::default(),
+            archive_changes: Default::default(),
             applied: Default::default(),
             background: Default::default(),
             proposer,
@@ -194,7 +192,7 @@ impl Sales {
 
     /// Returns the sales that were archived, loaded, added or removed, as `ChangedIds::read` does.
     pub fn archive_changes(&self, position: &mut u64) -> Option<Vec<u64>> {
-        self.context.archivings.lock().read(position)
+        self.context.archive_changes.lock().read(position)
     }
 
     /// Sets the payment providers. As with the other setters, only the first call has an effect.
@@ -210,12 +208,11 @@ impl Sales {
         let _already_set = self.context.sellers.set(source);
     }
 
-    /// Sets the destinations for notifications.
     pub fn set_destinations(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
         let _already_set = self.context.destinations.set(destinations);
     }
 
-    /// Sets the client with which a sale reaches the other events of a season ticket.
+    /// Sets the client with which a sale reaches other actors.
     pub fn set_events_client(&self, events: Arc<dyn crate::relay::SaleClient>) {
         let _already_set = self.context.events.set(events);
     }
@@ -240,7 +237,8 @@ impl Sales {
     pub async fn archive_finished(&self, ids: &[SaleId], starts_at_ms: impl Fn(SaleId) -> u64) {
         for id in ids {
             if let Some(sale) = self.get(*id) {
-                sale.archive(starts_at_ms(*id), false).await;
+                let is_urgent = false;
+                sale.archive(starts_at_ms(*id), is_urgent).await;
             }
         }
     }
@@ -299,7 +297,7 @@ impl Sales {
 
     /// Returns the buffer of hold endings that were dropped from the feed.
     pub fn dropped_hold_endings(&self) -> DroppedHoldEndings {
-        self.context.feed.missed.clone()
+        self.context.feed.dropped_endings.clone()
     }
 
     /// Returns the switch that stops admission to all waiting rooms that this node leads.
@@ -331,7 +329,6 @@ impl Sales {
         self.propose_creation(group, sale, create).await
     }
 
-    /// Like `create`, for an organiser.
     pub async fn create_organiser(&self, group: &dyn Group, id: SaleId, name: &str) -> Result<(), CreateFailure> {
         // An organiser has no seats, so the layout's field carries its name.
         let create = log::CreateSale { layout: name.to_owned().into(), hash_seed: id.0, ..Default::default() };
@@ -359,9 +356,7 @@ impl Sales {
         let entry = self.entry(sale, proposal, log::part::Body::CreateSale(create));
         let bytes = entry.len();
         let (done, created) = oneshot::channel();
-        if let Ok(mut creating) = self.creating.lock() {
-            creating.insert(proposal, done);
-        }
+        lock(&self.creating).insert(proposal, done);
         let failure = match propose(group, entry).await {
             // Applying the entry has already sent the result.
             ProposalOutcome::Committed { .. } => {
@@ -372,13 +367,10 @@ impl Sales {
             ProposalOutcome::TooLarge { bytes_max } => CreateFailure::TooLarge { bytes, bytes_max },
             ProposalOutcome::Unknown => CreateFailure::Unknown,
         };
-        if let Ok(mut creating) = self.creating.lock() {
-            creating.remove(&proposal);
-        }
+        lock(&self.creating).remove(&proposal);
         Err(failure)
     }
 
-    /// Proposes to unfreeze a sale.
     pub async fn unfreeze(&self, sale: &SaleHandle) -> ProposalOutcome {
         let body = log::part::Body::ReleaseSale(log::ReleaseSale {});
         let entry = self.entry(sale.id(), 0, body);
@@ -464,8 +456,7 @@ impl Sales {
         if proposer != self.context.proposer {
             return;
         }
-        let creating = self.creating.lock().ok();
-        let waiting = creating.and_then(|mut creating| creating.remove(&proposal));
+        let waiting = lock(&self.creating).remove(&proposal);
         if let Some(done) = waiting {
             // The caller may have given up.
             let _ = done.send(result);
@@ -474,7 +465,7 @@ impl Sales {
 
     fn register(&self, handle: SaleHandle, move_number: u32) {
         if let Ok(mut registry) = self.registry.write() {
-            self.context.archivings.lock().record(handle.id().0);
+            self.context.archive_changes.lock().record(handle.id().0);
             registry.add(handle, move_number);
         }
     }
@@ -482,7 +473,7 @@ impl Sales {
     /// Removes a copy from the registry without stopping its actor.
     fn unregister(&self, handle: &SaleHandle) {
         if let Ok(mut registry) = self.registry.write() {
-            self.context.archivings.lock().record(handle.id().0);
+            self.context.archive_changes.lock().record(handle.id().0);
             registry.remove(handle);
         }
     }

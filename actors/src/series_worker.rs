@@ -1,4 +1,4 @@
-//! The leader task that works through the updates that a date has received from its series.
+//! The leader task that applies to an event the updates that it has received from its series.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -30,7 +30,8 @@ const BACK_OFF: Duration = Duration::from_millis(500);
 
 /// Runs until no update waits, or this replica no longer leads the sale.
 pub(crate) async fn run(sale: SaleHandle, editor: SeriesEditorSlot) {
-    // Details wait for the root group. After a failure, an edit such as a pause gets a turn.
+    // An update of the inherited details needs the root group. If one fails, the next attempt lets a later edit, such
+    // as a pause, overtake it.
     let mut may_overtake = false;
     loop {
         let classifier = editor.get().filter(|_| may_overtake).cloned();

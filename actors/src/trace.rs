@@ -22,7 +22,6 @@ pub struct Context {
 pub enum Stage {
     /// Sent to the node that owns the sale.
     Sent,
-    /// Taken from the sale's queue.
     Taken,
     /// Parked, to be rejected without a log entry once leadership is confirmed.
     SetAside,
@@ -48,7 +47,6 @@ pub struct CallTrace {
     /// more than once, and the last time counts.
     reached: [AtomicU64; Stage::ALL.len()],
     log_index: AtomicU64,
-    /// Commands in the batch.
     commands: AtomicU64,
 }
 

@@ -207,7 +207,7 @@ fn copy_that_ends_after_the_restore_point_gets_the_missing_tickets() {
         let expiry = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
-            key: IdempotencyKey(0),
+            key: IdempotencyKey::NONE,
             hash: 0,
             command: Command::ExpireHolds,
         };

@@ -15,7 +15,6 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use crate::disk::Disk;
 pub use crate::production::production;
 
-/// A bidirectional byte stream.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
@@ -30,14 +29,12 @@ pub enum ClientIdentity {
     Key(Arc<str>),
 }
 
-/// An inbound connection.
 pub struct InboundConnection {
     pub io: Box<dyn Io>,
     pub certified: ClientIdentity,
 }
 
 impl InboundConnection {
-    /// Wraps a connection that has no client certificate.
     pub fn plain(io: impl Io) -> InboundConnection {
         InboundConnection { io: Box::new(io), certified: ClientIdentity::Nobody }
     }
@@ -83,13 +80,11 @@ pub type Incoming = BoxStream<'static, io::Result<InboundConnection>>;
 pub trait Net: Send + Sync + 'static {
     /// Connects to `host:port` of a peer listener.
     async fn dial(&self, address: &str) -> io::Result<Box<dyn Io>>;
-    /// Listens on `host:port`.
     async fn listen(&self, address: &str) -> io::Result<Incoming>;
 }
 
 /// The only source of wall-clock time. Monotonic time always comes from `tokio::time::Instant`.
 pub trait WallClock: Send + Sync + 'static {
-    /// Returns the Unix time in milliseconds.
     fn now_ms(&self) -> u64;
 
     /// Returns the Unix time in nanoseconds, for trace spans that are shorter than a millisecond.
@@ -124,7 +119,7 @@ pub trait WorkerSpawner: Send + Sync + 'static {
     fn run(&self, name: &str, future: BoxFuture<'static, ()>);
 
     /// Like `run`, but at a lower CPU priority if the platform supports it. `niceness` ranges from 0 to 19.
-    fn run_behind(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
+    fn run_low_priority(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
         let _ = niceness;
         self.run(name, future);
     }
@@ -136,7 +131,6 @@ pub trait RaftScope: Send + Sync + 'static {
     fn enter<'a>(&self, future: BoxFuture<'a, ()>) -> BoxFuture<'a, ()>;
 }
 
-/// Everything injected into the cluster part of a node.
 #[derive(Clone)]
 pub struct Components {
     pub log_disk: Arc<dyn Disk>,
@@ -144,7 +138,7 @@ pub struct Components {
     pub net: Arc<dyn Net>,
     pub wall: Arc<dyn WallClock>,
     pub halt: Arc<dyn Halt>,
-    pub lanes: Arc<dyn WorkerSpawner>,
+    pub workers: Arc<dyn WorkerSpawner>,
     pub scope: Arc<dyn RaftScope>,
     /// The random seed, which differs for each node and each start.
     pub seed: u64,

@@ -12,18 +12,19 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::bugs::{Bug, planted};
 use crate::components::Components;
-use crate::disk::Disk;
+use crate::disk::{Disk, write_atomically};
 use crate::log;
 
 const IDENTITY_FILE: &str = "identity";
 const INCARNATION_FILE: &str = "life";
 const FORMAT: &str = "onsale folder 1";
+/// The incarnation ID in memberships that were written before such IDs existed.
+pub(crate) const NO_INCARNATION: u64 = 0;
 
 /// Identifies one data directory of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Identity {
     pub(crate) node: NodeId,
-    /// 0 in memberships that were written before incarnation IDs existed.
     pub(crate) incarnation: u64,
 }
 
@@ -55,22 +56,20 @@ pub(crate) struct DataDir {
 impl DataDir {
     /// Returns whether an incarnation ID in a membership refers to this directory.
     pub(crate) fn matches(&self, incarnation: u64) -> bool {
-        incarnation == self.id.incarnation || (incarnation == 0 && self.is_legacy)
+        incarnation == self.id.incarnation || (incarnation == NO_INCARNATION && self.is_legacy)
     }
 }
 
-/// The reason why a node refuses to start on its data directory.
 #[derive(Debug, thiserror::Error)]
 pub enum DataDirError {
     #[error("disk error: {0}")]
     Io(#[from] io::Error),
     #[error(
-        "this node's {gone} is missing, but its {left} still exists. If a volume is not \
+        "this node's {missing} is missing, but its {present} still exists. If a volume is not \
          mounted, mount it and restart. If the data is lost, empty the whole data \
          directory, restart, and run `onsale ctl nodes replace {node}`"
     )]
-    // Only part of the directory exists: `gone` names the missing part, and `left` the remaining one.
-    Half { gone: &'static str, left: &'static str, node: NodeId },
+    Incomplete { missing: &'static str, present: &'static str, node: NodeId },
     #[error(
         "the data directory belongs to node {found}, but node.id is {configured}. Correct \
          node.id or node.data_dir"
@@ -103,9 +102,8 @@ impl Inspection {
         };
         let incarnation = read(&*components.snapshot_disk, INCARNATION_FILE).await?;
         if !has_log && (identity.is_some() || incarnation.is_some() || has_snapshots) {
-            let left = if identity.is_some() { "identity" } else { "snapshot directory" };
-            let gone = "log";
-            return Err(DataDirError::Half { gone, left, node });
+            let present = if identity.is_some() { "identity" } else { "snapshot directory" };
+            return Err(DataDirError::Incomplete { missing: "log", present, node });
         }
         Ok(Inspection {
             node,
@@ -114,9 +112,8 @@ impl Inspection {
         })
     }
 
-    /// Validates the directory once the log is open, and records this start. `is_used` says whether the log contains
-    /// any group.
-    pub(crate) async fn claim(self, components: &Components, is_used: bool) -> Result<DataDir, DataDirError> {
+    /// Validates the directory once the log is open, and records this start.
+    pub(crate) async fn claim(self, components: &Components, has_groups: bool) -> Result<DataDir, DataDirError> {
         let node = self.node;
         let random_id = |purpose: &[u8]| xxh3_64_with_seed(purpose, components.seed).max(1);
         let run_id = random_id(b"run");
@@ -125,13 +122,12 @@ impl Inspection {
                 // A directory with an empty log has made no promises, so it may be reused. `planted` enables a
                 // deliberate bug in mutation tests.
                 let is_foreign = stored.id.node != node;
-                if is_used && is_foreign && !planted(Bug::ForeignDataDirAccepted) {
+                if has_groups && is_foreign && !planted(Bug::ForeignDataDirAccepted) {
                     return Err(DataDirError::OtherNode { found: stored.id.node, configured: node });
                 }
                 let is_incomplete = self.snapshot_incarnation != Some(stored.id.incarnation);
-                if is_used && is_incomplete && !planted(Bug::PartialDataDirAccepted) {
-                    let (gone, left) = ("snapshot directory", "log");
-                    return Err(DataDirError::Half { gone, left, node });
+                if has_groups && is_incomplete && !planted(Bug::PartialDataDirAccepted) {
+                    return Err(DataDirError::Incomplete { missing: "snapshot directory", present: "log", node });
                 }
                 let incarnation = stored.id.incarnation;
                 DataDir {
@@ -143,7 +139,7 @@ impl Inspection {
             }
             None => DataDir {
                 id: Identity { node, incarnation: random_id(b"life") },
-                is_legacy: is_used,
+                is_legacy: has_groups,
                 starts: 1,
                 run_id,
             },
@@ -198,18 +194,8 @@ async fn read(disk: &dyn Disk, name: &str) -> io::Result<Option<String>> {
     Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
 }
 
-/// Replaces a file atomically and durably.
 async fn write(disk: &dyn Disk, name: &str, text: &str) -> io::Result<()> {
-    let temporary = format!("{name}.tmp");
-    match disk.remove(&temporary).await {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    let file = disk.create(&temporary).await?;
-    file.write_at(0, text.as_bytes()).await?;
-    file.sync().await?;
-    disk.rename(&temporary, name).await?;
-    disk.sync_dir().await
+    write_atomically(disk, &format!("{name}.tmp"), name, text.as_bytes()).await.map(drop)
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ pub trait File: Send + Sync {
 
     /// Zero-fills reserved space that was never written, so that syncing small writes to it does not have to update the
     /// file's metadata. The contents do not change.
-    async fn pave(&self, _offset: u64, _len: usize) -> io::Result<()> {
+    async fn zero_fill(&self, _offset: u64, _len: usize) -> io::Result<()> {
         Ok(())
     }
 
@@ -72,10 +72,32 @@ pub trait Disk: Send + Sync + 'static {
         Ok(None)
     }
 
-    /// Returns the free space, if it is known.
     fn available_bytes(&self) -> Option<u64> {
         None
     }
+}
+
+pub(crate) async fn remove_if_exists(disk: &dyn Disk, name: &str) -> io::Result<()> {
+    match disk.remove(name).await {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// Durably creates or replaces a file, by renaming a temporary one.
+pub(crate) async fn write_atomically(
+    disk: &dyn Disk,
+    temporary: &str,
+    name: &str,
+    bytes: &[u8],
+) -> io::Result<Arc<dyn File>> {
+    remove_if_exists(disk, temporary).await?;
+    let file = disk.create(temporary).await?;
+    file.write_at(0, bytes).await?;
+    file.sync().await?;
+    disk.rename(temporary, name).await?;
+    disk.sync_dir().await?;
+    Ok(file)
 }
 
 /// Returns whether a call failed for lack of space. Nothing is damaged then, and the call can be retried later.

@@ -8,7 +8,6 @@ use prost::Message as _;
 use crate::snapshot::format;
 use crate::wire::{self, Malformed};
 
-/// A decoding error.
 #[derive(Debug, thiserror::Error)]
 pub enum Unreadable {
     #[error("invalid message: {0}")]
@@ -41,7 +40,6 @@ pub fn lane_request(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     Ok(frame.encode_to_vec())
 }
 
-/// Re-encodes a response frame of a lane.
 pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
     use pb::lane_response::Response;
     let mut frame = pb::LaneResponse::decode(frame)?;
@@ -64,13 +62,10 @@ pub fn lane_response(frame: &[u8]) -> Result<Vec<u8>, Unreadable> {
 /// Re-encodes the first chunk of a snapshot that a leader sends.
 pub fn snapshot_chunk(chunk: &[u8]) -> Result<Vec<u8>, Unreadable> {
     let mut request = pb::InstallSnapshotRequest::decode(chunk)?;
-    let header = request.header.as_mut();
-    let header = header.ok_or(Malformed("the header is missing"))?;
+    let header = request.header.as_mut().ok_or(Malformed("the header is missing"))?;
     header.vote = Some(wire::encode_vote(&wire::decode_vote(header.vote)?));
-    let membership = header.membership.take();
-    let membership = membership.ok_or(Malformed("the membership is missing"))?;
-    let stored = wire::decode_membership(membership)?;
-    header.membership = Some(wire::encode_membership(stored.log_id().as_ref(), stored.membership()));
+    let membership = header.membership.take().ok_or(Malformed("the membership is missing"))?;
+    header.membership = Some(wire::encode_stored_membership(&wire::decode_membership(membership)?));
     Ok(request.encode_to_vec())
 }
 

@@ -8,7 +8,7 @@
 //!    │     ├── network   streams between peers, snapshot transfer
 //!    │     ├── snapshot  snapshot files
 //!    │     └── log       one write-ahead log for all groups
-//!    └── components, production, runtime, seeded   injected dependencies
+//!    └── components, production, seeded   injected dependencies
 //!  restore  builds a data directory from a backup
 //!  migration  finds data whose log level is too low to serve
 //!  author   attributes log entries to a person

@@ -67,7 +67,6 @@ impl Default for Config {
     }
 }
 
-/// An error from [`Log::open`].
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     #[error("disk error: {0}")]
@@ -128,11 +127,10 @@ impl Log {
                 group.meta.vote = None;
             }
         }
-        let meta = groups.iter().map(|(group, state)| (*group, state.meta));
-        let meta = meta.collect();
+        let meta = groups.iter().map(|(group, state)| (*group, state.meta)).collect();
         let mut state = State::new(groups, segments, position.last);
         let released = state.release_segments();
-        let marked = position.last.sequence;
+        let marked_sequence = position.last.sequence;
         let shared = Arc::new(Shared::new(state, metrics, halt));
         if released {
             shared.changed.notify_one();
@@ -160,7 +158,7 @@ impl Log {
             next_number,
             segment_bytes: config.segment_bytes,
             mark_file,
-            marked,
+            marked_sequence,
             mark_after: Duration::from_millis(config.mark_after_ms),
         };
         let reader = Reader { shared: shared.clone(), queue: read_queue };
@@ -222,7 +220,6 @@ impl Log {
         GroupLog::new(self.clone(), group)
     }
 
-    /// Reads all live entries of a group.
     pub async fn entries(&self, group: GroupId) -> io::Result<Vec<Entry>> {
         self.read(group, 0..u64::MAX, usize::MAX).await
     }
@@ -255,7 +252,6 @@ impl Log {
         state.groups.get(&group).map_or(0, |state| state.bytes)
     }
 
-    /// Returns the number of segments in use.
     pub fn segments(&self) -> usize {
         self.inner.shared.lock().segments.len()
     }
@@ -337,7 +333,6 @@ impl Log {
         permit.map_err(|_| self.failure())
     }
 
-    /// Returns the reason why the workers have stopped.
     fn failure(&self) -> io::Error {
         let failure = self.inner.shared.lock().failure.clone();
         failure.unwrap_or_else(state::Failure::closed).error()

@@ -46,7 +46,6 @@ pub(crate) fn in_one_piece(encode: impl FnOnce() -> Bytes + Send + 'static) -> C
     Arc::new(move |number| (number == 0).then(|| Ok(Bytes::clone(&state))))
 }
 
-/// Reads a stream into one buffer.
 pub async fn read_to_end(mut stream: ByteStream) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some(chunk) = stream.try_next().await? {
@@ -95,7 +94,7 @@ pub trait Machine: Send + Sync + 'static {
     }
 
     /// Returns the number of delivered entries that still wait in the actors' queues.
-    fn behind(&self) -> u64 {
+    fn backlog(&self) -> u64 {
         0
     }
 

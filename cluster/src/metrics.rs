@@ -146,11 +146,11 @@ impl ClusterMetrics {
     }
 
     pub(crate) fn set_silent_peers(&self, peers: usize) {
-        self.silent_peers.set(saturating_i64(peers as u64));
+        self.silent_peers.set(saturating_i64(peers));
     }
 
     pub(crate) fn set_unreachable_from(&self, peers: usize) {
-        self.unreachable_from.set(saturating_i64(peers as u64));
+        self.unreachable_from.set(saturating_i64(peers));
     }
 
     pub(crate) fn set_sales_stop(&self, stop: Option<SalesStop>) {
@@ -159,11 +159,11 @@ impl ClusterMetrics {
     }
 
     pub(crate) fn set_absent_nodes(&self, nodes: usize) {
-        self.absent_nodes.set(saturating_i64(nodes as u64));
+        self.absent_nodes.set(saturating_i64(nodes));
     }
 
     pub(crate) fn set_underreplicated_groups(&self, groups: usize) {
-        self.underreplicated.set(saturating_i64(groups as u64));
+        self.underreplicated.set(saturating_i64(groups));
     }
 
     pub(crate) fn set_standby_lag(&self, lag: Duration) {
@@ -171,7 +171,7 @@ impl ClusterMetrics {
     }
 
     pub(crate) fn set_unrecognised_peers(&self, peers: usize) {
-        self.unrecognised.set(saturating_i64(peers as u64));
+        self.unrecognised.set(saturating_i64(peers));
     }
 
     /// Removes the gauges of a replica that has left this node, so that they do not stay stale. Counters remain.
@@ -216,7 +216,6 @@ impl ClusterMetrics {
     }
 }
 
-/// Registers a metric, and returns it.
 pub fn register<C: Collector + Clone + 'static>(registry: &Registry, collector: C) -> prometheus::Result<C> {
     registry.register(Box::new(collector.clone()))?;
     Ok(collector)
@@ -292,11 +291,11 @@ impl GroupMetrics {
         self.term.set(saturating_i64(term));
         self.commit_index.set(saturating_i64(committed));
         self.apply_index.set(saturating_i64(applied));
-        self.in_flight.set(saturating_i64(in_flight as u64));
+        self.in_flight.set(saturating_i64(in_flight));
     }
 }
 
 /// Converts a value for Prometheus, whose integer gauges are signed.
-fn saturating_i64(value: u64) -> i64 {
-    i64::try_from(value).unwrap_or(i64::MAX)
+fn saturating_i64(value: impl TryInto<i64>) -> i64 {
+    value.try_into().unwrap_or(i64::MAX)
 }

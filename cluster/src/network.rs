@@ -53,6 +53,7 @@ use crate::types::{LogId, Peer, Types, Vote};
 use crate::wire::{self, Append, AppendRefused, AppendResult, Ballot};
 
 type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, crate::types::Membership, SnapshotFile>;
+type RpcResult<T, R> = Result<T, RPCError<Types<R>>>;
 
 /// Creates the clients for one group's remote replicas.
 pub(crate) struct Network<R> {
@@ -113,7 +114,6 @@ enum Kind {
     Heartbeat,
 }
 
-/// A client for one remote replica of one group.
 pub(crate) struct Client<R> {
     group: GroupId,
     rivals: Arc<Rivals>,
@@ -128,19 +128,19 @@ pub(crate) struct Client<R> {
 }
 
 impl<R: AsyncRuntime> Client<R> {
-    async fn call(&self, request: Request) -> Result<Response, RPCError<Types<R>>> {
+    async fn call(&self, request: Request) -> RpcResult<Response, R> {
         let connection = self.link.control.connection().await.map_err(rpc_error)?;
         connection.call(self.group, request).await.map_err(rpc_error)
     }
 
-    async fn append(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
+    async fn append(&self, request: Append) -> RpcResult<AppendResult, R> {
         match self.call(Request::Append(wire::encode_append(request))).await? {
             Response::Append(response) => wire::decode_append_result(response).map_err(network_error),
             _ => Err(network_error(wire::Malformed("unexpected response to an append request"))),
         }
     }
 
-    async fn heartbeat(&self, request: Append) -> Result<AppendResult, RPCError<Types<R>>> {
+    async fn heartbeat(&self, request: Append) -> RpcResult<AppendResult, R> {
         let (term, number) = (request.vote.leader_id.term, self.acks.next_number());
         let response = self.append(request).await?;
         // Even a log conflict shows that the follower accepts this leader, which is all that a read needs.
@@ -154,7 +154,7 @@ impl<R: AsyncRuntime> Client<R> {
         &self,
         request: VoteRequest<Types<R>>,
         wrap: fn(pb::VoteRequest) -> Request,
-    ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
         let request = wire::encode_ballot(&Ballot {
             vote: request.vote,
             last_log_id: request.last_log_id,
@@ -181,7 +181,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &mut self,
         request: AppendEntriesRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<RaftAppendResult<Types<R>>, RPCError<Types<R>>> {
+    ) -> RpcResult<RaftAppendResult<Types<R>>, R> {
         self.append(untyped(request)).await.map(typed_result)
     }
 
@@ -189,7 +189,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &'s mut self,
         input: S,
         _option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<RaftAppendResult<Types<R>>, RPCError<Types<R>>>>, RPCError<Types<R>>>>
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<RaftAppendResult<Types<R>>, R>>, R>>
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + Send + Unpin + 'static,
     {
@@ -224,7 +224,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &mut self,
         request: VoteRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
         self.request_vote(request, Request::Vote).await
     }
 
@@ -232,7 +232,8 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &mut self,
         request: VoteRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
+    ) -> RpcResult<VoteResponse<Types<R>>, R> {
+        // Do not compete with a candidate that has just received this replica's pre-vote.
         if self.rivals.current().is_some() {
             return Ok(VoteResponse {
                 // Openraft would adopt a higher vote, such as the one in the request.
@@ -242,9 +243,10 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
             });
         }
         self.metrics.count_pre_vote();
-        let own = request.vote.leader_id.voted_for;
+        let own_id = request.vote.leader_id.voted_for;
         let mut response = self.request_vote(request, Request::PreVote).await?;
-        response.vote_granted &= self.rivals.current().is_none_or(|rival| rival < own);
+        // If two requests have crossed, only the higher node ID continues.
+        response.vote_granted &= self.rivals.current().is_none_or(|rival| rival < own_id);
         Ok(response)
     }
 
@@ -256,8 +258,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types<R>>, StreamingError<Types<R>>> {
         let Snapshot { meta, snapshot } = snapshot;
-        let (peers, link) = (&self.peers, &self.link);
-        let sending = send_snapshot::send(peers, link, self.group, vote, meta, snapshot);
+        let sending = send_snapshot::send(&self.peers, &self.link, self.group, vote, meta, snapshot);
         tokio::select! {
             closed = cancel => Err(StreamingError::Closed(closed)),
             sent = sending => match sent {
@@ -275,7 +276,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &mut self,
         request: TransferLeaderRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<openraft::raft::TransferLeaderResponse<Types<R>>, RPCError<Types<R>>> {
+    ) -> RpcResult<openraft::raft::TransferLeaderResponse<Types<R>>, R> {
         let transfer = pb::TransferLeaderRequest {
             from: Some(wire::encode_vote(request.from_leader())),
             to: *request.to_node_id(),

@@ -1,7 +1,6 @@
 //! A node's running cluster layer, and `Cluster`, the handle to it. Each submodule adds one responsibility to both.
 //!
-//! The *root group* replicates the cluster map. The *founders* are a new cluster's configured nodes. An *incarnation
-//! ID* identifies one data directory of a node, so a wiped node has a new one.
+//! The *root group* replicates the cluster map. The *founders* are a new cluster's configured nodes.
 
 mod absence;
 mod addresses;
@@ -58,7 +57,7 @@ use tokio::time::{Duration, Interval, MissedTickBehavior, interval};
 
 use crate::components::Components;
 use crate::config::Config;
-use crate::data_dir::{DataDir, Identity};
+use crate::data_dir::{DataDir, Identity, NO_INCARNATION};
 use crate::group::Group;
 use crate::log::Log;
 pub use crate::machine::Machines;
@@ -84,7 +83,6 @@ type StartSaleReplica =
 pub(crate) struct Node {
     config: Config,
     dir: DataDir,
-    /// Whether the data directory was restored from a backup.
     is_restored: bool,
     components: Components,
     log: Log,
@@ -109,8 +107,7 @@ pub(crate) struct Node {
     lease: lease::Lease,
     /// Whether an event that this node leads is in an on-sale.
     has_on_sale: AtomicBool,
-    /// Measures how far a standby's replicas lag.
-    completeness: standby::StandbyProgress,
+    standby_progress: standby::StandbyProgress,
     /// Held while this node takes a step of a forced takeover.
     takeover_step_lock: tokio::sync::Mutex<()>,
     /// Held while this node coordinates a forced takeover.
@@ -151,7 +148,6 @@ impl Cluster {
         (self.map(), changed.read(position))
     }
 
-    /// Subscribes to the map's version.
     pub fn map_version(&self) -> watch::Receiver<u64> {
         self.inner.shared_map.version()
     }
@@ -161,7 +157,6 @@ impl Cluster {
         self.inner.log.entry_bytes_max()
     }
 
-    /// Returns the local replica of a group.
     pub fn group(&self, id: GroupId) -> Option<Arc<dyn Group>> {
         self.inner.replicas.get(id).map(|replica| replica.handle())
     }
@@ -247,7 +242,7 @@ impl Cluster {
         self.inner.root().is_some_and(|root| handshake::is_member(root.as_ref()))
     }
 
-    /// Returns a founder that runs a restored or recovered cluster, which this empty node has to join instead of founding one.
+    /// Returns a founder whose restored or recovered cluster this empty node must join instead of founding one.
     pub fn inviter(&self) -> Option<NodeId> {
         Some(self.inner.inviter.load(Ordering::Acquire)).filter(|node| *node != 0)
     }
@@ -257,7 +252,6 @@ impl Cluster {
         self.inner.gossip.unrecognised()
     }
 
-    /// Returns whether the node has caught up and may serve.
     pub fn ready(&self) -> bool {
         self.is_caught_up() && !self.is_migrating() && self.sales_stop().is_none()
     }
@@ -286,7 +280,6 @@ impl Node {
         self.shared_map.map()
     }
 
-    /// Returns the local replica of the root group.
     fn root(&self) -> Option<Arc<dyn Replica>> {
         self.replicas.get(ROOT_GROUP)
     }
@@ -323,15 +316,13 @@ impl Node {
             Some(founder.peer_address.clone())
         })?;
         let root = self.root();
-        // Right after a start, the newest membership is not yet known to be committed, so fall back to it. An
-        // incarnation of 0 matches any data directory.
+        // Right after a start, the newest membership is not yet known to be committed, so fall back to it.
         let incarnation =
             root.and_then(|root| root.committed_incarnation(node).or_else(|| root.member_incarnation(node)));
-        let incarnation = incarnation.unwrap_or(0);
+        let incarnation = incarnation.unwrap_or(NO_INCARNATION);
         Some(self.peers.link_at(Identity { node, incarnation }, &address))
     }
 
-    /// Returns the other nodes in the map.
     fn other_nodes(&self) -> Vec<NodeId> {
         let map = self.map();
         map.nodes.keys().copied().filter(|node| *node != self.config.node_id).collect()

@@ -1,4 +1,4 @@
-//! A node's permission to append to the logs of sale groups. `node::lease` grants it, and each group's batcher checks it.
+//! A node's permission to append to the logs of sale groups. `node::lease` grants it, and `replica::batcher` checks it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -48,7 +48,7 @@ impl Permit {
         }
     }
 
-    /// Costs one atomic load while the node sells.
+    /// Returns why sales have stopped. While the node sells, this costs only one atomic load.
     pub(crate) fn stop(&self) -> Option<SalesStop> {
         if self.until_ms.load(Ordering::Acquire) == STOPPED { *self.stop.borrow() } else { None }
     }

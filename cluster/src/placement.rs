@@ -44,9 +44,16 @@ pub(crate) struct ObservedGroup {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// Sets a group's replicas, unless its epoch has changed.
-    Place { group: GroupId, replicas: Vec<NodeId>, expected_epoch: u64 },
-    /// Transfers a group's leadership.
-    MoveLeader { group: GroupId, from: NodeId, to: NodeId },
+    Place {
+        group: GroupId,
+        replicas: Vec<NodeId>,
+        expected_epoch: u64,
+    },
+    MoveLeader {
+        group: GroupId,
+        from: NodeId,
+        to: NodeId,
+    },
 }
 
 /// Returns the next steps. New groups are placed all at once. Any other change is made one step at a time, and only

@@ -27,7 +27,7 @@ pub fn production(data_dir: &Path) -> io::Result<Components> {
         net: Arc::new(Tcp),
         wall: Arc::new(SystemWallClock),
         halt: Arc::new(Abort),
-        lanes: Arc::new(Threads),
+        workers: Arc::new(Threads),
         scope: Arc::new(NoScope),
         seed,
     })
@@ -94,7 +94,7 @@ impl WorkerSpawner for Threads {
         }
     }
 
-    fn run_behind(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
+    fn run_low_priority(&self, name: &str, niceness: i32, future: BoxFuture<'static, ()>) {
         let niced = async move {
             // On Linux, a priority applies to this thread and those that it starts. If the call fails, the work runs at
             // normal priority.

@@ -35,7 +35,6 @@ use crate::snapshot::SnapshotFile;
 use crate::types::{LogId, Membership, Peer, SnapshotMeta, Vote};
 use crate::wire::{Append, AppendResult, Ballot, BallotResult};
 
-/// The reason why a replica cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicaStartFailure {
     #[error("group {group}: {why}")]
@@ -44,7 +43,6 @@ pub enum ReplicaStartFailure {
     Snapshot { group: GroupId, source: std::io::Error },
 }
 
-/// The reason why a leadership transfer was refused.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TransferRefused {
     #[error("this replica is not the leader")]
@@ -64,7 +62,6 @@ pub(crate) enum TransferRefused {
     Stopped,
 }
 
-/// The reason why a membership change failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MembersFailure {
     #[error("this replica is not the leader")]
@@ -88,7 +85,6 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn may_lead(&self) -> bool;
     /// Returns a node's incarnation ID in the newest membership, or `None` if it is not a member.
     fn member_incarnation(&self, node: NodeId) -> Option<u64>;
-    /// Returns a node's incarnation ID in the newest committed membership.
     fn committed_incarnation(&self, node: NodeId) -> Option<u64>;
     /// Returns the newest membership's nodes.
     fn members(&self) -> BTreeMap<NodeId, Peer>;
@@ -103,12 +99,9 @@ pub(crate) trait Replica: Send + Sync + 'static {
     fn last_erasure_index(&self) -> u64;
     /// Returns its machine, unless it has stopped.
     fn machine(&self) -> Option<Arc<dyn Machine>>;
-    /// Returns the size of the entries applied since the newest snapshot.
     fn bytes_since_snapshot(&self) -> u64;
 
-    /// Returns the recent state digests.
     fn digests(&self) -> Arc<Digests>;
-    /// Requests a digest of the current state.
     async fn request_digest(&self);
 
     fn append_stream(&self, input: BoxStream<'static, Append>) -> BoxStream<'static, Result<AppendResult, String>>;

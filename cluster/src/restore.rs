@@ -41,7 +41,7 @@ pub(crate) enum MetadataFile {
 }
 
 impl MetadataFile {
-    /// The arms also declare what a restore does with each file.
+    /// The comments say what a restore does with each file.
     pub(crate) fn name(self) -> &'static str {
         match self {
             // Written by `write_data_dir`.
@@ -92,13 +92,11 @@ impl StandaloneRoot {
     }
 }
 
-/// The contents of a restored data directory.
 pub struct Contents {
     /// The only node of the new cluster.
     pub node: NodeEntry,
     /// The cluster map. Its nodes and placements are replaced, but its list of expelled nodes is kept.
     pub map: Map,
-    /// The root group's audit log.
     pub audit_log: RootAuditLog,
     /// The state machine snapshot of each sale group in the map.
     pub states: BTreeMap<GroupId, Bytes>,
@@ -116,8 +114,8 @@ pub async fn write_data_dir(components: &Components, config: log::Config, conten
     let inspection = Inspection::read(components, id).await;
     let inspection = inspection.map_err(io::Error::other)?;
     let metrics = LogMetrics::unregistered().map_err(io::Error::other)?;
-    let (halt, lanes) = (components.halt.clone(), components.lanes.clone());
-    let log = Log::open(components.log_disk.clone(), config, halt, lanes, metrics).await;
+    let (halt, workers) = (components.halt.clone(), components.workers.clone());
+    let log = Log::open(components.log_disk.clone(), config, halt, workers, metrics).await;
     let log = log.map_err(io::Error::other)?;
 
     let write = async {
@@ -127,7 +125,8 @@ pub async fn write_data_dir(components: &Components, config: log::Config, conten
         let level = SharedLevel::default();
         level.raise(map.log_level());
         let snapshots = SnapshotStore::open(components, level).await?;
-        let dir = inspection.claim(components, false).await;
+        let has_groups = false;
+        let dir = inspection.claim(components, has_groups).await;
         snapshots.write_metadata(MetadataFile::Restored, format!("at index {index}\n")).await?;
         // Every group starts from a snapshot at `index` whose only member is this node.
         let peer =

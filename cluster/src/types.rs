@@ -39,7 +39,6 @@ impl fmt::Display for Payload {
     }
 }
 
-/// Openraft's type configuration.
 pub struct Types<R>(PhantomData<fn() -> R>);
 
 /// The standard leader id: one leader per term, so that a term alone fences a proposal.

@@ -11,7 +11,6 @@ use crate::node::MapFailure;
 pub const DIRECTORY: &str = "uploads";
 const SUFFIX: &str = ".upload";
 
-/// The reason why an upload failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
 pub enum UploadFailure {
     #[error(

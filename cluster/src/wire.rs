@@ -9,7 +9,6 @@ use crate::types::{
     CommittedLeaderId, Entry, EntryPayload, LeaderId, LogId, Membership, Payload, Peer, StoredMembership, Vote,
 };
 
-/// The error for a frame that no correct peer would send.
 #[derive(Debug, thiserror::Error)]
 #[error("malformed frame: {0}")]
 pub struct Malformed(pub &'static str);
@@ -71,16 +70,18 @@ pub(crate) fn encode_membership(id: Option<&LogId>, membership: &Membership) -> 
     pb::Membership { log_id: id.map(encode_log_id), configs: configs.collect(), members: members.collect() }
 }
 
+pub(crate) fn encode_stored_membership(stored: &StoredMembership) -> pb::Membership {
+    encode_membership(stored.log_id().as_ref(), stored.membership())
+}
+
+pub(crate) fn decode_members(members: Vec<pb::Member>) -> BTreeMap<u64, Peer> {
+    let decode = |pb::Member { node_id, peer_address: address, incarnation }| (node_id, Peer { address, incarnation });
+    members.into_iter().map(decode).collect()
+}
+
 pub(crate) fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
     let configs: Vec<BTreeSet<u64>> = from.configs.into_iter().map(|set| set.node_ids.into_iter().collect()).collect();
-    let members: BTreeMap<u64, Peer> = from
-        .members
-        .into_iter()
-        .map(|member| {
-            let peer = Peer { address: member.peer_address, incarnation: member.incarnation };
-            (member.node_id, peer)
-        })
-        .collect();
+    let members = decode_members(from.members);
     let log_id = from.log_id.map(decode_log_id);
     if configs.is_empty() && members.is_empty() {
         // An uninitialised group has openraft's empty membership.
@@ -148,8 +149,7 @@ pub(crate) fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse 
 
 pub(crate) fn decode_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
     use pb::append_response::Outcome;
-    let outcome = response.outcome;
-    Ok(match outcome.ok_or(Malformed("the outcome is missing"))? {
+    Ok(match response.outcome.ok_or(Malformed("the outcome is missing"))? {
         Outcome::Accepted(accepted) => Ok(accepted.matching.map(decode_log_id)),
         Outcome::Conflict(pb::AppendConflict { conflict }) => {
             let at = conflict.ok_or(Malformed("a conflict has no log position"))?;

@@ -1,5 +1,5 @@
-//! The *witness*: a store outside the cluster, in which a new history fences off the one that it replaces. The
-//! application supplies its backup store.
+//! The *witness* is a store outside the cluster, in practice the backup store. A restored cluster or a standby site
+//! writes a fence there, which stops the cluster that it replaces.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ impl Succession {
     }
 }
 
-/// Its errors say why the store cannot be used, and its calls may hang.
+/// Errors say why the store cannot be used, and calls may hang.
 #[async_trait]
 pub trait Witness: Send + Sync + 'static {
     /// Returns the newest fence. The result includes every fence that was added before the call began.

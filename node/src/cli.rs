@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use onsale_server::commands;
 // The feature needs these only for the features that they turn on. This keeps Cargo from reporting them as unused.
 #[cfg(feature = "dev")]
 use {criterion as _, proptest as _, stateright as _, turmoil as _};
@@ -19,9 +20,9 @@ pub struct Cli {
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Run a node.
-    Serve(onsale_server::commands::serve::Args),
+    Serve(commands::serve::Args),
     /// Run the ticket shop without a node, for example behind a CDN.
-    Shop(onsale_server::commands::shop::Args),
+    Shop(commands::shop::Args),
     /// Manage events, orders and the cluster.
     Ctl(Box<onsale_ctl::Args>),
     /// Check tickets in at a gate, online or offline. Reads one code per line.
@@ -29,13 +30,13 @@ pub enum Command {
     /// Sell out a venue on three local nodes while their leader is killed.
     Demo(onsale_tools::demo::Args),
     /// Create and inspect TLS certificates for nodes and clients.
-    Certs(onsale_server::commands::certs::Args),
+    Certs(commands::certs::Args),
     /// Restore a node's data directory from a backup, to any point in time.
-    Restore(onsale_server::commands::restore::Args),
+    Restore(commands::restore::Args),
     /// Verify a backup: check for gaps and bad checksums, then replay it and compare digests.
-    VerifyBackup(onsale_server::commands::verify_backup::Args),
+    VerifyBackup(commands::verify_backup::Args),
     /// Test a restore in a temporary directory, and report the recovery time and data loss.
-    BackupDrill(onsale_server::commands::backup_drill::Args),
+    BackupDrill(commands::backup_drill::Args),
     /// Verify an audit log export against saved checkpoints.
     VerifyAudit(onsale_audit::command::Args),
     /// Verify a waiting room's shuffle from its published evidence.
@@ -51,9 +52,9 @@ pub enum Command {
     /// Run a sandbox CAPTCHA service. Each token determines its own result.
     SandboxCaptcha(onsale_tools::sandbox_captcha::Args),
     /// Test a payment provider account by making one payment and refunding it.
-    TryProvider(onsale_server::commands::try_provider::Args),
+    TryProvider(commands::try_provider::Args),
     /// Download a day's statement from a payment provider.
-    FetchStatement(onsale_server::commands::try_provider::StatementArgs),
+    FetchStatement(commands::try_provider::StatementArgs),
     /// Print a shell completion script, for example `source <(onsale completion bash)`.
     Completion {
         /// Shell to generate the script for.
@@ -62,17 +63,17 @@ pub enum Command {
     },
     /// Set up this server under a domain, with HTTPS. Needs root and the Debian package.
     #[command(display_order = 0)]
-    Setup(onsale_server::commands::setup::Args),
+    Setup(commands::setup::Args),
     /// Let a node without cluster.founders or cluster.join create a new cluster. Not needed on loopback.
-    NewCluster(onsale_server::commands::new_cluster::Args),
+    NewCluster(commands::new_cluster::Args),
     /// Let a restored node stop the old cluster for good, although that may still be selling.
-    ConfirmReplacement(onsale_server::commands::confirm_replacement::Args),
+    ConfirmReplacement(commands::confirm_replacement::Args),
     /// Print the first operator key of a cluster that did not start in a terminal.
-    FirstKey(onsale_server::commands::first_key::Args),
+    FirstKey(commands::first_key::Args),
     /// Print a link for choosing a new password, and remove the account's second factor. Run it on the server.
-    ResetSignIn(onsale_server::commands::setup::ResetArgs),
+    ResetSignIn(commands::setup::ResetArgs),
     /// Print a template for a language file, or check language files.
-    Languages(onsale_server::commands::languages::Args),
+    Languages(commands::languages::Args),
 }
 
 impl Cli {
@@ -156,21 +157,21 @@ fn one_line(text: &str) -> String {
 impl Command {
     fn run(self) -> anyhow::Result<()> {
         match self {
-            Command::Serve(args) => onsale_server::commands::serve::run(args),
-            Command::Setup(args) => onsale_server::commands::setup::run(args),
-            Command::NewCluster(args) => onsale_server::commands::new_cluster::run(args),
-            Command::ConfirmReplacement(args) => onsale_server::commands::confirm_replacement::run(args),
-            Command::FirstKey(args) => onsale_server::commands::first_key::run(args),
-            Command::ResetSignIn(args) => onsale_server::commands::setup::reset_sign_in(args),
-            Command::Languages(args) => onsale_server::commands::languages::run(args),
-            Command::Shop(args) => onsale_server::commands::shop::run(args),
+            Command::Serve(args) => commands::serve::run(args),
+            Command::Setup(args) => commands::setup::run(args),
+            Command::NewCluster(args) => commands::new_cluster::run(args),
+            Command::ConfirmReplacement(args) => commands::confirm_replacement::run(args),
+            Command::FirstKey(args) => commands::first_key::run(args),
+            Command::ResetSignIn(args) => commands::setup::reset_sign_in(args),
+            Command::Languages(args) => commands::languages::run(args),
+            Command::Shop(args) => commands::shop::run(args),
             Command::Ctl(args) => onsale_ctl::run(*args),
             Command::Gate(args) => onsale_ctl::check_in::run(args),
             Command::Demo(args) => onsale_tools::demo::run(args),
-            Command::Certs(args) => onsale_server::commands::certs::run(args),
-            Command::Restore(args) => onsale_server::commands::restore::run(args),
-            Command::VerifyBackup(args) => onsale_server::commands::verify_backup::run(args),
-            Command::BackupDrill(args) => onsale_server::commands::backup_drill::run(args),
+            Command::Certs(args) => commands::certs::run(args),
+            Command::Restore(args) => commands::restore::run(args),
+            Command::VerifyBackup(args) => commands::verify_backup::run(args),
+            Command::BackupDrill(args) => commands::backup_drill::run(args),
             Command::VerifyAudit(args) => onsale_audit::command::run(args),
             Command::VerifyQueue(args) => onsale_ctl::verify_queue::run(args),
             Command::Bench(args) => onsale_tools::bench::run(args),
@@ -178,8 +179,8 @@ impl Command {
             Command::Replay(args) => onsale_tools::replay::run(args),
             Command::SandboxPay(args) => onsale_tools::sandbox::run(args),
             Command::SandboxCaptcha(args) => onsale_tools::sandbox_captcha::run(args),
-            Command::TryProvider(args) => onsale_server::commands::try_provider::run(args),
-            Command::FetchStatement(args) => onsale_server::commands::try_provider::fetch_statement(args),
+            Command::TryProvider(args) => commands::try_provider::run(args),
+            Command::FetchStatement(args) => commands::try_provider::fetch_statement(args),
             Command::Completion { shell } => print_completion(shell),
         }
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_cluster::production::SystemWallClock;
+use onsale_core::ids::SaleId;
 use onsale_engine::trace::otlp::Collector;
 use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, context};
 use onsale_tools::local::process::Process;
@@ -62,10 +63,10 @@ fn trace_call(tracer: &Tracer) {
     let call = tracer.start_call("place_hold", Some(PARENT), || Some("shop=1"));
     let call = call.unwrap();
     let (event_id, owner_node) = (4711, 2);
-    let gateway_span = call.start_attempt(event_id, 1, 0).unwrap();
+    let gateway_span = call.start_attempt(SaleId(event_id), 1, 0).unwrap();
     gateway_span.goes_to(owner_node);
     let context = context::pack(gateway_span.traced().context());
-    let owner_span = ForwardedSpan::begin(tracer, &context, event_id, 1).unwrap();
+    let owner_span = ForwardedSpan::begin(tracer, &context, SaleId(event_id), 1).unwrap();
     owner_span.answered();
     drop(owner_span);
     gateway_span.answered();

@@ -142,9 +142,7 @@ pub(crate) mod switch {
 }
 
 #[cfg(feature = "bugs")]
-pub use switch::plant;
-#[cfg(feature = "bugs")]
-pub use switch::{draw, planted};
+pub use switch::{draw, plant, planted};
 
 #[cfg(not(feature = "bugs"))]
 #[inline(always)]

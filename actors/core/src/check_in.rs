@@ -182,7 +182,7 @@ impl CheckInPolicy {
         let once = [EntryRule { entries_max: if planted(Bug::EntersTwice) { 2 } else { 1 }, ..EntryRule::default() }];
         let rules = if self.rules.is_empty() { &once[..] } else { &self.rules };
         let mut nearest = EntryViolation::NoRule;
-        for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(class)) {
+        for (index, rule) in rules.iter().enumerate().filter(|(_, rule)| rule.is_for(class)) {
             match self.worst_violation(index, rule, before, scan, reserved_doors) {
                 None => return Ok(()),
                 Some(violation) => nearest = nearest.min(violation),
@@ -267,19 +267,17 @@ impl CheckInPolicy {
     /// Finds conflicts by replaying a ticket's scans in timestamp order, so the order of uploads does not matter.
     pub fn conflicts(&self, class: TicketClass<'_>, scans: &[Scan], reserved_doors: &[String]) -> Vec<Conflict> {
         // The sale itself checked every scan before the first offline one.
-        let indexed = scans.iter().enumerate();
-        let unchecked = indexed.skip_while(|(_, scan)| !scan.is_offline);
-        let conflicts = unchecked.filter(|(_, scan)| !scan.is_exit).filter_map(|(at, scan)| {
-            let before = scans.get(..at)?;
+        let unchecked = scans.iter().enumerate().skip_while(|(_, scan)| !scan.is_offline);
+        let mut conflicts = Vec::new();
+        for (at, scan) in unchecked.filter(|(_, scan)| !scan.is_exit) {
+            let (before, _) = scans.split_at(at);
             let refusal = self.evaluate(class, before, scan, reserved_doors).err();
-            Some(Conflict {
-                // A scan with neither a fault nor a refusal is no conflict, and `?` skips it.
-                reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
-                scan: scan.clone(),
-                earlier: before.iter().rfind(|scan| scan.is_entry()).cloned(),
-            })
-        });
-        conflicts.collect()
+            if let Some(reason) = scan.fault.or(refusal.map(EntryViolation::reason)) {
+                let earlier = before.iter().rfind(|scan| scan.is_entry()).cloned();
+                conflicts.push(Conflict { reason, scan: scan.clone(), earlier });
+            }
+        }
+        conflicts
     }
 }
 
@@ -298,7 +296,6 @@ impl EntryRule {
         self.weekdays == 0 || self.weekdays.wrapping_shr(weekday) & 1 == 1
     }
 
-    /// Returns whether the rule applies at a gate.
     pub fn is_at_gate(&self, gate: &str) -> bool {
         self.doors.is_empty() || is_at_door(gate, &self.doors)
     }

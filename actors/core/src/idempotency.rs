@@ -41,7 +41,6 @@ pub const RING: usize = 65_536;
 /// A full queue grows by this many entries, and then evicts as many at once. Replicas must agree on this value.
 pub(crate) const EVICTION_BATCH: usize = 64;
 
-/// The result of looking up a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Lookup {
     Fresh,
@@ -62,11 +61,10 @@ pub struct Idempotency {
     index: Generations,
     /// The newest timestamp of an evicted key for each partner, sorted by partner.
     watermarks: Vec<Watermark>,
-    /// Set only under the oldest rules. A rejection changed nothing, so its request can safely run again.
+    /// Set only before `Feature::OldKeysStayUsable`. A rejection changed nothing, so its request can safely run again.
     rejections_raise_watermark: bool,
-    /// Set under newer rules, where only the leader refuses keys from the future, because the replicated log's time
-    /// lags while a clock jump is unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire
-    /// current keys.
+    /// From `Feature::ProvisionalTime` on, only the leader refuses keys from the future, because log time lags while a
+    /// clock jump is unconfirmed. Such a key is kept for 24 h from its own timestamp, and does not expire current keys.
     accepts_future_keys: bool,
 }
 
@@ -108,6 +106,11 @@ fn rejection_reference(number: u32) -> u32 {
     (number & NUMBER_MASK) << 1 | 1
 }
 
+#[inline]
+fn is_success(reference: u32) -> bool {
+    reference & 1 == 0
+}
+
 /// Returns a slot's offset in the queue whose oldest sequence number is `first`.
 fn offset(reference: u32, first: u32) -> usize {
     ((reference >> 1).wrapping_sub(first) & NUMBER_MASK) as usize
@@ -134,7 +137,6 @@ impl Idempotency {
         }
     }
 
-    /// Switches to version `level` of the replicated log's rules.
     pub fn raise_level(&mut self, level: u32) {
         self.rejections_raise_watermark = !Feature::OldKeysStayUsable.is_active_at(level);
         self.accepts_future_keys = Feature::ProvisionalTime.is_active_at(level);
@@ -171,23 +173,27 @@ impl Idempotency {
     #[inline]
     fn find(&self, key: Key, hash: u64) -> Option<u32> {
         let index = self.index.for_time(key.made_at_ms());
-        index.find(hash, |reference| match reference & 1 {
-            0 => self.success(reference).is_some_and(|it| it.key == key),
-            _ => self.rejection(reference).is_some_and(|it| it.key == key),
+        index.find(hash, |reference| {
+            if is_success(reference) {
+                self.success(reference).is_some_and(|it| it.key == key)
+            } else {
+                self.rejection(reference).is_some_and(|it| it.key == key)
+            }
         })
     }
 
     /// Classifies a request as new, a retry, or one with an unusable key.
     #[inline]
     pub fn lookup(&self, partner: PartnerId, key: IdempotencyKey, request_hash: u64, now_ms: u64) -> Lookup {
-        if key.0 == 0 {
+        if key == IdempotencyKey::NONE {
             return Lookup::Refused(Rejection::KeyMissing);
         }
         let slot_key = Key::new(partner, key);
         if let Some(reference) = self.find(slot_key, self.hash(slot_key)) {
-            let stored = match reference & 1 {
-                0 => self.success(reference).map(|slot| (slot.request_hash, Outcome::Done(slot.done()))),
-                _ => self.rejection(reference).map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection))),
+            let stored = if is_success(reference) {
+                self.success(reference).map(|slot| (slot.request_hash, Outcome::Done(slot.done())))
+            } else {
+                self.rejection(reference).map(|slot| (slot.request_hash, Outcome::Rejected(slot.rejection)))
             };
             if let Some((stored_hash, outcome)) = stored {
                 return if stored_hash == request_hash || planted(Bug::BodyNotCompared) {
@@ -334,9 +340,12 @@ impl Idempotency {
     /// Removes an evicted key from the index.
     #[inline]
     fn unindex(&mut self, key: Key, reference: u32) {
-        let is_live = |reference: u32| match reference & 1 {
-            0 => offset(reference, self.first_success) < self.successes.len(),
-            _ => offset(reference, self.first_rejection) < self.rejections.len(),
+        let is_live = |reference: u32| {
+            if is_success(reference) {
+                offset(reference, self.first_success) < self.successes.len()
+            } else {
+                offset(reference, self.first_rejection) < self.rejections.len()
+            }
         };
         let entry = || (key.hash(self.seed), reference);
         self.index.remove(key.made_at_ms(), entry, is_live);
@@ -419,7 +428,7 @@ impl Idempotency {
             return false;
         }
         for success in successes {
-            if success.key.0 == 0 || self.contains(success.partner, success.key) {
+            if success.key == IdempotencyKey::NONE || self.contains(success.partner, success.key) {
                 return false;
             }
             // A slot stores the deadline as a 32-bit offset from `at_ms`. Zero means no deadline.
@@ -433,7 +442,7 @@ impl Idempotency {
             self.remember(success.partner, success.key, success.request_hash, success.at_ms, &outcome);
         }
         for rejection in rejections {
-            if rejection.key.0 == 0 || self.contains(rejection.partner, rejection.key) {
+            if rejection.key == IdempotencyKey::NONE || self.contains(rejection.partner, rejection.key) {
                 return false;
             }
             let outcome = Outcome::Rejected(rejection.rejection);

@@ -1,10 +1,19 @@
 //! Identifiers. All are chosen before a command is proposed, never while it is applied.
 
+use std::borrow::Cow;
+use std::fmt;
+use std::num::ParseIntError;
+use std::str::FromStr;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::{Deserialize, Serialize};
+
 use crate::digest::hash_key;
 use crate::stored::Stored;
 
-/// A sale: one event on sale, or one section sold by itself.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// A sale: an event, or an organiser. Users know an event's as its event ID.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
 pub struct SaleId(pub u64);
 
 /// A hold, chosen by the caller (a UUIDv7 as 128 bits).
@@ -28,6 +37,9 @@ pub struct VisitorId(pub u128);
 pub struct IdempotencyKey(pub u128);
 
 impl IdempotencyKey {
+    /// The key of a command whose outcome is not remembered for retries.
+    pub const NONE: IdempotencyKey = IdempotencyKey(0);
+
     /// Returns the timestamp in the key, in Unix milliseconds.
     pub fn made_at_ms(self) -> u64 {
         (self.0 >> 80) as u64
@@ -56,28 +68,52 @@ pub struct Revision(pub u64);
 stored!(SeatRef: section seat);
 
 /// Events have IDs below this one, and organisers from here up to 2^53, which JSON still represents exactly.
-const FIRST_ID: u64 = 1 << 52;
+const FIRST_ORGANISER_ID: u64 = 1 << 52;
 
-const HASH_BITS: u64 = FIRST_ID - 1;
+const HASH_BITS: u64 = FIRST_ORGANISER_ID - 1;
 
 impl SaleId {
-    /// Returns the ID of an organiser's actor. Only shard 0 is in use.
-    pub fn of_organiser(name: &str, shard: u16) -> SaleId {
-        let hash = hash_key((name.to_owned(), shard).to_bytes()) as u64;
-        SaleId(FIRST_ID | (hash & HASH_BITS))
+    /// Returns the ID of an organiser's actor.
+    pub fn of_organiser(name: &str) -> SaleId {
+        // The stored IDs were derived with a shard number, which is always 0.
+        let hash = hash_key((name.to_owned(), 0_u16).to_bytes()) as u64;
+        SaleId(FIRST_ORGANISER_ID | (hash & HASH_BITS))
     }
 
     pub const fn is_organiser(self) -> bool {
-        self.0 & !HASH_BITS == FIRST_ID
+        self.0 & !HASH_BITS == FIRST_ORGANISER_ID
     }
 }
 
-impl Stored for SaleId {
-    fn put(&self, out: &mut Vec<u8>) {
-        self.0.put(out);
+impl fmt::Display for SaleId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl FromStr for SaleId {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIntError> {
+        text.parse().map(SaleId)
+    }
+}
+
+/// In the API's schemas, the ID is a plain number.
+impl JsonSchema for SaleId {
+    fn inline_schema() -> bool {
+        true
     }
 
-    fn take(bytes: &mut &[u8]) -> Option<Self> {
-        u64::take(bytes).map(SaleId)
+    fn schema_name() -> Cow<'static, str> {
+        u64::schema_name()
     }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        u64::json_schema(generator)
+    }
+}
+
+stored_as! {
+    SaleId: |id| id.0, Some(SaleId(id));
 }

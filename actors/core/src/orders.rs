@@ -16,17 +16,15 @@ use std::sync::Arc;
 
 pub use deal::Deal;
 pub use feed::{Feed, FeedState, FeedTag, OrderCursor, OrderUpdates};
-pub use payments::details::{BankTransfer, LATE_PAYMENT_MS, PaymentDetails, WaitStage, mod_97};
-pub use payments::history::lost::{LostRefund, TicketMatch};
-pub use payments::history::outside::{OutsideKind, OutsideRefund, OutsideRefunds};
-pub use payments::history::repayments::{Payee, Repayment, Span};
-pub use payments::history::stops::RefundStop;
-pub use payments::history::{ChargeHistory, Dispute, DisputeStage, Refund};
-pub use payments::{Charge, ChargeDisposition, ChargeMatch, ChargeName, ExpiredHold, Money, Payment, Payments, Stage};
+pub use payments::details::LATE_PAYMENT_MS;
+pub use payments::{
+    BankTransfer, Charge, ChargeDisposition, ChargeHistory, ChargeMatch, ChargeName, Dispute, DisputeStage,
+    ExpiredHold, LostRefund, Money, OutsideKind, OutsideRefund, OutsideRefunds, Payee, Payment, PaymentDetails,
+    Payments, Refund, RefundStop, Repayment, Span, Stage, TicketMatch, WaitStage, mod_97,
+};
 pub use price_list::PriceList;
-pub use prices::remainder::Forfeit;
-pub(crate) use prices::usage::BuyerLookup;
-pub use prices::{NewPrice, PriceQuery, Prices, PricesImage, PricesState};
+pub(crate) use prices::BuyerLookup;
+pub use prices::{Forfeit, NewPrice, PriceQuery, Prices, PricesImage, PricesState};
 
 use crate::bugs::{Bug, planted};
 use crate::collections::prefetch::CacheLines;
@@ -34,6 +32,7 @@ use crate::collections::{IdTable, Slab};
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::order::{Order, OrderState};
+use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::price::{List, Price, ShortString};
 use crate::rejection::Rejection;
@@ -100,7 +99,6 @@ impl Orders {
         self.records.prefetch();
     }
 
-    /// Prefetches the index entries of an order.
     #[inline]
     pub fn prefetch_order<'a>(&'a self, order: OrderId, lines: &mut CacheLines<'a>) {
         self.records.prefetch_id(order.0, lines);
@@ -154,8 +152,7 @@ impl Orders {
 
     #[inline]
     pub fn check_new(&self, id: OrderId) -> Result<NewOrder, Rejection> {
-        let is_awaited = |payments: &Payments| payments.contains(id);
-        if self.records.contains(id.0) || self.payments().is_some_and(is_awaited) {
+        if self.records.contains(id.0) || self.payments().is_some_and(|payments| payments.contains(id)) {
             Err(Rejection::OrderIdInUse)
         } else {
             Ok(NewOrder(id))
@@ -222,10 +219,10 @@ impl Orders {
 
     /// Drops the price lists that no hold, order or late payment uses.
     pub fn drop_unused_lists(&mut self, seating: &Seating) {
-        let lapsed = self.expired_hold_versions();
+        let expired_holds = self.expired_hold_versions();
         let records = &self.records;
         if let Some(prices) = &mut self.prices {
-            prices.drop_unused(&lapsed, &BuyerLookup { seating, records });
+            prices.drop_unused(&expired_holds, &BuyerLookup { seating, records });
         }
     }
 
@@ -239,17 +236,17 @@ impl Orders {
 
     /// Returns whether one more price list may be kept.
     pub fn has_room_for(&self, list: &PriceList) -> bool {
-        list.fits_beside(self.prices().map_or((0, 0), Prices::size))
+        list.fits_beside(self.prices().map(Prices::size).unwrap_or_default())
     }
 
     /// Works like `has_room_for`, assuming that unused lists are dropped first.
     pub fn can_make_room_for(&self, list: &PriceList, abridges: bool) -> bool {
-        let lapsed = self.expired_hold_versions();
+        let expired_holds = self.expired_hold_versions();
         if abridges && let Some(prices) = self.prices() {
-            return prices.fits_abridged(list, &lapsed);
+            return prices.fits_abridged(list, &expired_holds);
         }
-        let used = self.prices().map(|prices| prices.size_of_used(&lapsed));
-        list.fits_beside(used.unwrap_or((0, 0)))
+        let used = self.prices().map(|prices| prices.size_of_used(&expired_holds));
+        list.fits_beside(used.unwrap_or_default())
     }
 
     /// Returns the price list versions of expired holds whose payment may still arrive.
@@ -267,8 +264,8 @@ impl Orders {
         match &mut self.prices {
             None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), self.hash_seed))),
             Some(prices) => {
-                // `true` means that the list adds a per-buyer limit to a rule that has already been used.
-                if prices.push_version(Arc::clone(list)) {
+                let needs_recount = prices.push_version(Arc::clone(list));
+                if needs_recount {
                     self.recount_prices(seating);
                 }
             }
@@ -313,7 +310,6 @@ impl Orders {
         }
     }
 
-    /// Returns the price of a hold, if it has one.
     pub fn owed_for(&self, hold: HoldId) -> Option<Money> {
         let price = self.hold_price(hold)?;
         Some(Money::new(&self.list_of(price)?.currency, price.total))
@@ -466,17 +462,13 @@ impl Orders {
         };
         prices.codes.added = codes;
         // Each price must cover exactly the number of tickets in its hold or order.
-        let fits = |places: Option<u32>, tickets: usize| {
-            places.and_then(|places| usize::try_from(places).ok()) == Some(tickets)
-        };
+        let fits = |seats: &SeatRuns, price: &Price| seating.tickets_in(seats) as usize == price.tickets.len();
         let is_valid = of_holds.into_iter().all(|(id, price)| {
-            let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
-            fits(places, price.tickets.len()) && prices.restore_hold(id, price)
+            seating.hold(id).is_some_and(|hold| fits(&hold.seats, &price)) && prices.restore_hold(id, price)
         }) && of_orders.into_iter().all(|(id, price)| {
             records.get(id.0).is_some_and(|record| {
-                let sold = seating.sold(record.sold);
-                let places = sold.map(|sold| seating.tickets_in(&sold.seats));
-                fits(places, price.tickets.len()) && prices.restore_order(id, record.sold, price)
+                seating.sold(record.sold).is_some_and(|sold| fits(&sold.seats, &price))
+                    && prices.restore_order(id, record.sold, price)
             })
         });
         prices.recount(&BuyerLookup { seating, records });

@@ -27,6 +27,14 @@ pub struct SeatRun {
     pub first: u32,
 }
 
+impl SeatRun {
+    /// Returns the seat after the last one.
+    #[inline]
+    pub(crate) fn end(&self) -> u32 {
+        self.first.saturating_add(self.count.into())
+    }
+}
+
 /// A list of runs. A single run is stored inline, because most holds have only one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SeatRuns {

@@ -26,6 +26,7 @@ mod solver;
 mod tax;
 
 pub use carry::{PriceWithSections, UnearnedDiscounts};
+pub(crate) use discount::bit;
 pub use fee::{Fee, FeeLine, FeePer};
 pub use list::{
     Audience, CATEGORIES_MAX, FEES_MAX, ID_MAX, Limits, List, PricingError, SEASON_CLASS, TYPES_MAX, TicketType,
@@ -189,11 +190,11 @@ pub enum Step {
 #[derive(Clone, Debug, Default)]
 pub struct Scratch {
     /// The current rule's discount on each ticket.
-    pub(crate) off: Vec<i64>,
+    pub(crate) amounts: Vec<i64>,
     /// The discounts of the best competing rule so far.
     pub(crate) best: Vec<i64>,
     pub order: Vec<u16>,
-    pub(crate) rests: Vec<share::Remainder>,
+    pub(crate) remainders: Vec<share::Remainder>,
     pub weights: Vec<i64>,
     pub shares: Vec<i64>,
     items: Vec<discount::Item>,
@@ -210,7 +211,7 @@ impl Rule {
     /// Checks the conditions that do not depend on the tickets.
     pub(crate) fn check_open(&self, number: u8, inputs: &RuleInputs<'_>) -> Result<(), Skip> {
         let has_ended = self.until_ms != 0 && self.until_ms <= inputs.now_ms;
-        if inputs.eligible_rules.wrapping_shr(number.into()) & 1 == 0 {
+        if inputs.eligible_rules & bit(number) == 0 {
             Err(Skip::NotOpen)
         } else if inputs.now_ms < self.from_ms || has_ended {
             Err(Skip::Time)
@@ -271,7 +272,6 @@ impl Terms {
         self
     }
 
-    /// Sets each rule's `add_on_slots`.
     pub fn with_add_on_slots(mut self, slots: impl IntoIterator<Item = Option<AddOnSlots>>) -> Terms {
         for (rule, slots) in self.rules.iter_mut().zip(slots) {
             rule.add_on_slots = slots;
@@ -304,7 +304,6 @@ impl Terms {
         self.floor
     }
 
-    /// Returns the rules in the order in which they apply.
     pub fn rules(&self) -> &[Rule] {
         &self.rules
     }
@@ -317,8 +316,7 @@ impl Terms {
         scratch: &mut Scratch,
         on_step: impl FnMut(Step),
     ) {
-        let context = discount::Context::default();
-        self.price_in(inputs, &context, tickets, scratch, on_step);
+        self.price_in(inputs, &discount::Context::default(), tickets, scratch, on_step);
     }
 
     fn price_in(

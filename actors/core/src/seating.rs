@@ -69,7 +69,7 @@ use crate::venue::{Venue, VenueError};
 #[derive(Clone, Debug)]
 pub struct Seating {
     hash_seed: u64,
-    /// The version of the log's format, which decides which features are active.
+    /// The log level.
     level: u32,
     rules: SaleRules,
     /// Each section's role in passes, trips, tables and add-ons, or `None` if the event has none of these.
@@ -88,7 +88,6 @@ pub struct Seating {
     /// Buyers are counted even without a `buyer_limit`, because a fair waiting room limits them. Derived.
     limits_visitors: bool,
     ended: EndedHolds,
-    /// Purposes of blocked seats.
     purposes: Purposes,
     /// House seats that are currently held or sold. Derived.
     lent: BTreeSet<SeatRef>,
@@ -187,7 +186,6 @@ impl Seating {
         self.seats.general(section).is_none()
     }
 
-    /// Returns a section's bitmaps of seat states.
     pub fn planes(&self, section: u16) -> Option<SectionPlanes> {
         self.seats.planes(section)
     }

@@ -69,10 +69,7 @@ impl TicketCodes {
                     entry.generation = entry.generation.saturating_add(1);
                 }
             }
-            Err(at) => {
-                let generation = 1;
-                reissued.insert(at, Reissued { ticket, generation });
-            }
+            Err(at) => reissued.insert(at, Reissued { ticket, generation: 1 }),
         }
     }
 

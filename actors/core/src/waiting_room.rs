@@ -144,7 +144,6 @@ pub struct Removal {
     pub reason: Reason,
 }
 
-/// The result of joining.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Joined {
     /// The visitor's arrival number across all lanes.
@@ -195,7 +194,7 @@ pub struct WaitingRoom {
     alias_secret: Option<Hash>,
     /// The effective seed, once the lobby has been shuffled.
     shuffled_by: Option<Seed>,
-    /// The public random value that is mixed into the seed, so that the operator cannot predict the order.
+    /// Mixed into the seed, so that the operator cannot predict the order.
     beacon: Option<Hash>,
     removals: Vec<Removal>,
     /// Visitors in `removals` who left after their pass had ended. They still count as served or expired.
@@ -386,21 +385,16 @@ impl WaitingRoom {
                 // In the next two cases the visitor has left, and joins again under a new number.
                 VisitorPhase::Left => {}
                 _ if self.departed.contains(&number) => {}
-                _ if existing.partner != arrival.partner => {
-                    return Err(Refusal::ElsewhereAlready);
-                }
-                _ => {
-                    return Ok(Joined { number, is_new: false });
-                }
+                _ if existing.partner != arrival.partner => return Err(Refusal::ElsewhereAlready),
+                _ => return Ok(Joined { number, is_new: false }),
             }
         }
         if self.is_closed {
             return Err(Refusal::Closed);
         }
         // A party must fit on one pass.
-        let left = self.plan.pass_tickets;
-        if u16::from(arrival.party) > left {
-            return Err(Refusal::PassSpent { left });
+        if u16::from(arrival.party) > self.plan.pass_tickets {
+            return Err(Refusal::PassSpent { left: self.plan.pass_tickets });
         }
         let previous = previous.map(|(previous, _)| previous);
         let lane_index = self.lane_of(arrival).ok_or(Refusal::PlanInvalid)?;
@@ -423,9 +417,8 @@ impl WaitingRoom {
         Ok(Joined { number, is_new: true })
     }
 
-    /// Returns whether any visitor can be admitted while `left` tickets remain.
-    pub fn can_admit(&self, left: u32) -> bool {
-        left > 0 && self.lanes.iter().any(|lane| lane.may_admit(left))
+    pub fn can_admit(&self, tickets_left: u32) -> bool {
+        tickets_left > 0 && self.lanes.iter().any(|lane| lane.may_admit(tickets_left))
     }
 
     /// Admits visitors until `up_to` have been admitted in total, or no waiting party fits in the `left` tickets. Calls

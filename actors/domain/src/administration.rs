@@ -1,5 +1,5 @@
 //! What an organiser's staff change in an event: its dates, policy and prices, its plan and hall, its series, and
-//! imports. It also repairs an event after a loss of data. These commands may touch every order, so they come late.
+//! imports. It also repairs an event after a loss of data.
 
 mod adopt_records;
 mod cancel_event;

@@ -50,6 +50,13 @@ pub struct Request<'a> {
     pub command: Command<'a>,
 }
 
+impl<'a> Request<'a> {
+    /// Wraps a command that the node itself issues. Its partner, channel and key are 0.
+    pub fn internal(command: Command<'a>) -> Request<'a> {
+        Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey::NONE, hash: 0, command }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command<'a> {
     OpenSale,
@@ -65,20 +72,17 @@ pub enum Command<'a> {
     UnblockSeats {
         seats: &'a [SeatRef],
     },
-    /// Blocks seats for a named purpose. From log level 2 on.
     BlockSeatsFor {
         purpose: &'a str,
         seats: &'a [SeatRef],
     },
-    /// Unblocks all seats that are blocked for the purpose. From log level 2 on.
     UnblockPurpose {
         purpose: &'a str,
     },
-    /// Sets the event's note for the box office. An empty note clears it. From log level 2 on.
+    /// Sets the event's note for the box office. An empty note clears it.
     SetNote {
         note: &'a str,
     },
-    /// Sells by this price list from now on; from log level 2 on.
     SetPrices(Arc<PriceList>),
     PlaceHold(PlaceHold<'a>),
     ChangeHold(ChangeHold<'a>),
@@ -89,7 +93,6 @@ pub enum Command<'a> {
     ReleaseHold {
         hold: HoldId,
     },
-    /// Releases some seats of a hold. From log level 2 on.
     ReleaseSeats {
         hold: HoldId,
         seats: SeatRuns,
@@ -102,22 +105,22 @@ pub enum Command<'a> {
     CancelOrder {
         order: OrderId,
     },
-    /// Issues a new code for the ticket at index `place` of an order. From log level 2 on.
+    /// Issues a new code for the ticket at index `place` of an order.
     ReissueTicket {
         order: OrderId,
         place: u16,
     },
-    /// Sets the secret of all tickets' codes, if there is none yet; from log level 2 on.
+    /// Sets the secret of all tickets' codes, if there is none yet.
     SetTicketSecret {
         secret: [u8; 32],
     },
-    /// Makes an order await payment through a provider; from log level 2 on.
+    /// Makes an order await payment through a provider.
     StartPayment {
         hold: HoldId,
         order: OrderId,
         provider: ShortString,
     },
-    /// Records money that a provider has collected; from log level 2 on.
+    /// Records money that a provider has collected.
     RecordCharge {
         order: OrderId,
         charge: Box<ChargeName>,
@@ -125,19 +128,18 @@ pub enum Command<'a> {
         /// Whether the provider may still collect more for this order.
         is_open: bool,
     },
-    /// Records the result of a refund; from log level 2 on.
     RecordRefund {
         order: OrderId,
         charge: Box<ChargeName>,
         number: u16,
         is_done: bool,
     },
-    /// Records that a provider has closed a payment without collecting anything; from log level 2 on.
+    /// Records that a provider has closed a payment without collecting anything.
     ClosePayment {
         order: OrderId,
         provider: ShortString,
     },
-    /// Refunds a charge that matches no order; from log level 2 on.
+    /// Refunds a charge that matches no order.
     RefundCharge {
         order: OrderId,
         reference: PaymentReference,
@@ -147,13 +149,11 @@ pub enum Command<'a> {
     /// Proposed by the leader when something is due; it only moves the sale's `now`.
     ExpireHolds,
 
-    /// Adds a waiting room to an announced sale. The sale opens when the room does.
     OpenRoom(Box<Plan>),
     MoveRoom {
         lobby_at_ms: u64,
         open_at_ms: u64,
     },
-    /// Changes the settings of an existing waiting room, atomically.
     SetRoom(SetRoom<'a>),
     SetBeacon {
         beacon: Hash,
@@ -252,7 +252,6 @@ impl Command<'_> {
 }
 
 impl Sale {
-    /// Executes or rejects a command.
     pub(crate) fn decide(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         if !request.command.kind().is_for_organisers() && self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
@@ -296,7 +295,7 @@ impl Sale {
             Command::ClosePayment { order, provider } => self.close_payment(*order, *provider, changes),
             Command::RefundCharge { order, reference } => self.refund_charge(*order, reference),
             Command::Service(service) => self.apply_service(request, service, changes),
-            Command::ExpireHolds => Ok(self.done(0, SeatRuns::default())),
+            Command::ExpireHolds => Ok(self.done_without_seats()),
             Command::OpenRoom(plan) => self.open_room(plan),
             Command::MoveRoom { lobby_at_ms, open_at_ms } => self.move_room(*lobby_at_ms, *open_at_ms),
             Command::SetRoom(settings) => self.set_room(settings),

@@ -2,7 +2,7 @@
 //! their tickets, and the correction and erasure of their data.
 //!
 //! A customer has an ID and one or more *keys*: keyed digests of an email address, a phone number or a partner's
-//! subject. Each key lists its *contacts*, which are envelopes in the events' vaults.
+//! subject. Each key lists its *contacts*, which are encrypted entries (*envelopes*) in the events' vaults.
 //!
 //! IDs, merges, consents and tags originate here. The rest mirrors the vaults in blocks with checksums, so one comparison
 //! covers new orders, migration, erasure and restores. A key ends once it has neither a contact nor an active consent.
@@ -151,11 +151,11 @@ impl Customers {
                 let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
                 envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
-            let place = (event, block.index);
-            let old = self.checksums.range((place, 0)..=(place, u64::MAX)).next().map_or(0, |it| it.1);
-            self.checksums.remove(&(place, old));
+            let slot = (event, block.index);
+            let old = self.checksums.range((slot, 0)..=(slot, u64::MAX)).next().map_or(0, |(_, checksum)| checksum);
+            self.checksums.remove(&(slot, old));
             if block.checksum != 0 {
-                self.checksums.insert((place, block.checksum));
+                self.checksums.insert((slot, block.checksum));
             }
             mirror.checksum ^= old ^ block.checksum;
         }
@@ -204,11 +204,11 @@ impl Customers {
     }
 
     fn unlink(&mut self, key: Key) -> Option<CustomerId> {
-        let owner = self.owner(key)?;
-        self.keys.remove(&(key, owner));
-        self.keys_by_id.remove(&(owner, key));
-        self.count = self.count.saturating_sub(u32::from(!self.has(owner.0)));
-        Some(owner.0)
+        let (id, is_merged) = self.owner(key)?;
+        self.keys.remove(&(key, (id, is_merged)));
+        self.keys_by_id.remove(&((id, is_merged), key));
+        self.count = self.count.saturating_sub(u32::from(!self.has(id)));
+        Some(id)
     }
 
     fn mirror(&self, event: SaleId) -> Mirror {

@@ -29,4 +29,5 @@ mod unblock_purpose;
 mod unblock_seats;
 
 pub use change_hold::ChangeHold;
+pub(crate) use describe_buyer::BuyerCheckout;
 pub use details::{HeldTicket, HoldDetails};

@@ -36,12 +36,14 @@ pub const DIRECTORY: SaleId = SaleId(0);
 /// An actor takes no new work while it has this many undelivered packets, or open transactions.
 const BACKLOG_MAX: usize = 100_000;
 
+const COUNTER_BITS: u32 = 16;
+
 /// Identifies a packet or a transaction among those of one actor. A restore cannot reuse it: the number follows log
 /// time, and the resolver starts a new epoch in case that time has gone back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Serial {
     pub epoch: u64,
-    /// Log time in the upper 48 bits, and a counter below.
+    /// Log time, followed by a counter of `COUNTER_BITS`.
     pub number: u64,
 }
 
@@ -55,7 +57,7 @@ pub struct Protocol {
     pub incoming: BTreeMap<SaleId, Channel>,
     /// The transactions in which this actor waits for a peer.
     pub open: BTreeMap<TransactionId, Transaction>,
-    /// The latest of the others, which the resolver needs until every group's backup has them.
+    /// The recently finished transactions, which the resolver needs until every group's backup has them.
     pub closed: BTreeMap<TransactionId, Transaction>,
     /// What the resolver has found and no operator has dismissed, oldest first.
     pub discrepancies: Vec<Discrepancy>,
@@ -71,14 +73,12 @@ stored!(Serial: epoch number);
 stored!(Protocol: serial outgoing incoming open closed discrepancies orphans takeover_term reinstated_at_ms);
 
 impl Serial {
-    /// Returns the log time at which it was issued.
     pub fn issued_at_ms(self) -> u64 {
-        self.number >> 16
+        self.number >> COUNTER_BITS
     }
 }
 
 impl Protocol {
-    /// Returns whether no message and no transaction is under way.
     #[inline]
     pub fn is_idle(&self) -> bool {
         self.outgoing.is_empty() && self.open.is_empty()
@@ -111,7 +111,7 @@ impl Sale {
     }
 
     pub(crate) fn next_serial(&mut self) -> Serial {
-        let earliest = self.now_ms << 16;
+        let earliest = self.now_ms << COUNTER_BITS;
         let serial = &mut self.protocol_mut().serial;
         serial.number = serial.number.saturating_add(1).max(earliest);
         *serial

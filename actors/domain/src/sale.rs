@@ -66,7 +66,7 @@ pub struct Sale {
     /// Set once prices, money or a service command have activated `after_sale`. Until then, commands ignore that state
     /// and snapshots omit it.
     pub(crate) has_after_sale: bool,
-    /// Derived from the plan's state, so that other events do not read it for each command.
+    /// Cached from the plan's state, because every command checks it.
     pub(crate) has_cancelled_sections: bool,
     pub(crate) room: Option<Box<WaitingRoom>>,
     /// `None` until the sale has a part in a season ticket.
@@ -123,7 +123,6 @@ impl Sale {
         self.level
     }
 
-    /// Returns whether the sale's log level has a feature.
     #[inline(always)]
     pub fn has(&self, feature: Feature) -> bool {
         feature.is_active_at(self.level)
@@ -132,7 +131,7 @@ impl Sale {
     /// Raises the log level. A lower value is ignored.
     pub fn raise_level(&mut self, level: u32) {
         if Feature::NewTicketNumbers.is_active_at(level) && !self.has(Feature::NewTicketNumbers) {
-            let kept = std::sync::Arc::make_mut(&mut self.extensions.kept_numbers);
+            let kept = Arc::make_mut(&mut self.extensions.kept_numbers);
             kept.extend(self.ticket_codes.generations());
         }
         let had_keyed_numbers = self.has_keyed_numbers();
@@ -151,7 +150,6 @@ impl Sale {
         changes.push(Change { revision: self.revision, at_ms: self.now_ms, fact });
     }
 
-    /// Emits a state change for each run of seats.
     #[inline]
     pub(crate) fn emit_seats(&mut self, runs: &[SeatRun], from: SeatState, to: SeatState, changes: &mut Vec<Change>) {
         for &run in runs {

@@ -18,7 +18,7 @@ use onsale_domain::sale::organiser::Query as _;
 const DATES: [SaleId; 2] = [SaleId(1), SaleId(2)];
 
 fn organiser() -> SaleId {
-    SaleId::of_organiser("Opera", 0)
+    SaleId::of_organiser("Opera")
 }
 
 fn empty(id: SaleId) -> Sale {
@@ -41,7 +41,7 @@ impl Actors {
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
-            key: IdempotencyKey(0),
+            key: IdempotencyKey::NONE,
             hash: 0,
             command: command.into(),
         };

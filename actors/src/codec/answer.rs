@@ -1,15 +1,16 @@
 //! Encodes and decodes packed answers (`onsale.channel.v1.SessionResponse.packed`). The sale actor writes this format
 //! directly, and it reaches the caller without conversion.
 
+use bytes::BufMut as _;
 use onsale_core::ids::Revision;
-use onsale_core::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_core::outcome::{Done, Outcome, SeatRuns};
 use onsale_core::price::Price;
-use onsale_core::rejection::{Packed, Rejection, Retry};
+use onsale_core::rejection::{Rejection, Retry};
 pub use onsale_proto::channel::v1::FailureReason;
 use onsale_proto::channel::v1::Payment;
 use prost::Message as _;
 
-use super::FieldReader;
+use super::{FieldReader, put_packed_rejection, put_run, read_rejection, read_run};
 
 /// Extra data that follows a successful answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -63,6 +64,9 @@ const FAILED: u8 = 2;
 const UNKNOWN: u8 = 3;
 
 const HEADER_LEN: usize = 24;
+/// A successful answer's deadline and number of seat runs.
+const DONE_FIXED_LEN: usize = 10;
+const RUN_LEN: usize = 8;
 const REJECTED_BODY_LEN: usize = 24;
 const FAILED_BODY_LEN: usize = 6;
 
@@ -82,9 +86,8 @@ fn put_header(out: &mut Vec<u8>, len: usize, status: u8, retry: u8, call_id: u32
     out.extend_from_slice(&bytes);
 }
 
-/// The number of seat runs (8 bytes each) that fit in an answer's 16-bit length, after the deadline and count (10
-/// bytes).
-const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - 10) / 8;
+/// The number of seat runs that fit in an answer's 16-bit length.
+const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - DONE_FIXED_LEN) / RUN_LEN;
 
 /// The maximum number of ticket prices in an answer, which leaves room for the seats.
 const TICKETS_MAX: usize = 1_000;
@@ -99,11 +102,11 @@ pub(crate) fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Pric
     let Ok(len) = u16::try_from(len) else {
         return;
     };
-    out.extend_from_slice(&price.total.to_le_bytes());
-    out.extend_from_slice(&price.tax.to_le_bytes());
-    out.extend_from_slice(&(tickets.len() as u16).to_le_bytes());
+    out.put_i64_le(price.total);
+    out.put_i64_le(price.tax);
+    out.put_u16_le(tickets.len() as u16);
     for ticket in tickets {
-        out.extend_from_slice(&ticket.price.to_le_bytes());
+        out.put_i64_le(ticket.price);
     }
     out[start..start + 2].copy_from_slice(&len.to_le_bytes());
 }
@@ -125,14 +128,10 @@ pub fn put_done(call_id: u32, log_index: u64, done: &Done, out: &mut Vec<u8>) {
     let runs = seats.as_slice();
     let runs = runs.get(..RUNS_MAX).unwrap_or(runs);
     let at = DecidedAt { revision: *revision, log_index };
-    put_header(out, 10 + runs.len() * 8, DONE, 0, call_id, at);
-    out.extend_from_slice(&deadline_ms.to_le_bytes());
-    out.extend_from_slice(&(runs.len() as u16).to_le_bytes());
-    for SeatRun { section, count, first } in runs {
-        out.extend_from_slice(&section.to_le_bytes());
-        out.extend_from_slice(&count.to_le_bytes());
-        out.extend_from_slice(&first.to_le_bytes());
-    }
+    put_header(out, DONE_FIXED_LEN + runs.len() * RUN_LEN, DONE, 0, call_id, at);
+    out.put_u64_le(*deadline_ms);
+    out.put_u16_le(runs.len() as u16);
+    runs.iter().for_each(|run| put_run(run, out));
 }
 
 pub fn put_rejected(call_id: u32, at: DecidedAt, rejection: Rejection, out: &mut Vec<u8>) {
@@ -141,21 +140,15 @@ pub fn put_rejected(call_id: u32, at: DecidedAt, rejection: Rejection, out: &mut
         Retry::Later => 1,
         Retry::WithOtherSeats => 2,
     };
-    let Packed { reason, section, seat, a, b } = rejection.pack();
     put_header(out, REJECTED_BODY_LEN, REJECTED, retry, call_id, at);
-    out.extend_from_slice(&reason.to_le_bytes());
-    out.extend_from_slice(&section.to_le_bytes());
-    out.extend_from_slice(&seat.to_le_bytes());
-    // The meaning of these two details depends on the reason.
-    out.extend_from_slice(&a.to_le_bytes());
-    out.extend_from_slice(&b.to_le_bytes());
+    put_packed_rejection(rejection, out);
 }
 
 pub fn put_failed(call_id: u32, reason: FailureReason, retry_after_ms: u32, out: &mut Vec<u8>) {
     let at = DecidedAt::default();
     put_header(out, FAILED_BODY_LEN, FAILED, 0, call_id, at);
-    out.extend_from_slice(&(reason as i32 as u16).to_le_bytes());
-    out.extend_from_slice(&retry_after_ms.to_le_bytes());
+    out.put_u16_le(reason as i32 as u16);
+    out.put_u32_le(retry_after_ms);
 }
 
 pub fn put_unknown(call_id: u32, out: &mut Vec<u8>) {
@@ -216,22 +209,11 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
         DONE => {
             let deadline_ms = fields.u64()?;
             let count = fields.u16()?;
-            let runs = (0..count)
-                .map(|_| Some(SeatRun { section: fields.u16()?, count: fields.u16()?, first: fields.u32()? }))
-                .collect::<Option<Vec<_>>>()?;
+            let runs = (0..count).map(|_| read_run(fields)).collect::<Option<Vec<_>>>()?;
             let seats = SeatRuns::from_slice(&runs);
             Answer::Done { log_index: at.log_index, done: Done { revision: at.revision, deadline_ms, seats } }
         }
-        REJECTED => {
-            let packed = Packed {
-                reason: fields.u16()?,
-                section: fields.u16()?,
-                seat: fields.u32()?,
-                a: fields.u64()?,
-                b: fields.u64()?,
-            };
-            Answer::Rejected { at, rejection: Rejection::unpack(packed)? }
-        }
+        REJECTED => Answer::Rejected { at, rejection: read_rejection(fields)? },
         FAILED => Answer::Failed {
             reason: FailureReason::try_from(i32::from(fields.u16()?)).ok()?,
             retry_after_ms: fields.u32()?,
@@ -244,6 +226,7 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
 
 #[cfg(test)]
 mod tests {
+    use onsale_core::outcome::SeatRun;
     use onsale_core::price::PricedTicket;
 
     use super::*;

@@ -8,6 +8,7 @@ pub mod place_hold;
 
 use std::sync::Arc;
 
+use bytes::BufMut as _;
 use onsale_core::features::Feature;
 use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
@@ -40,8 +41,7 @@ pub struct Scratch {
     options: PurchaseOptions,
 }
 
-/// The first version of the log format (*log level*) that allows purchase options on holds, and long payment
-/// references.
+/// The first log level that allows purchase options on holds, and long payment references.
 pub const OPTIONS_LEVEL: u8 = Feature::PurchaseOptions.level() as u8;
 
 /// Seconds that fit in 32 bits as milliseconds.
@@ -62,8 +62,7 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::ReopenSale
         | Command::ExpireHolds => {}
         Command::SetRules(sale_rules) => {
-            let message = rules::to_proto(sale_rules);
-            message.encode(out).map_err(|_| Malformed)?;
+            rules::to_proto(sale_rules).encode(out).map_err(|_| Malformed)?;
         }
         Command::BlockSeats { seats } | Command::UnblockSeats { seats } => {
             encode_seats(seats, out)?;
@@ -84,26 +83,25 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
             place_hold::encode(&change.to_place_hold(BuyerId(0)), out)?;
         }
         Command::ExtendHold { hold, ttl_ms } => {
-            out.extend_from_slice(&hold.0.to_be_bytes());
-            out.extend_from_slice(&(ttl_ms / 1000).to_le_bytes());
+            out.put_u128(hold.0);
+            out.put_u32_le(ttl_ms / 1000);
         }
-        Command::ReleaseHold { hold } => out.extend_from_slice(&hold.0.to_be_bytes()),
+        Command::ReleaseHold { hold } => out.put_u128(hold.0),
         Command::ReleaseSeats { hold, seats } => {
-            out.extend_from_slice(&hold.0.to_be_bytes());
+            out.put_u128(hold.0);
             for run in seats.as_slice() {
                 put_run(*run, out);
             }
         }
         Command::ConfirmHold { hold, order, payment } => {
-            out.extend_from_slice(&hold.0.to_be_bytes());
-            out.extend_from_slice(&order.0.to_be_bytes());
-            out.push(payment.as_bytes().len() as u8);
-            out.extend_from_slice(payment.as_bytes());
+            out.put_u128(hold.0);
+            out.put_u128(order.0);
+            put_reference(payment, out);
         }
-        Command::CancelOrder { order } => out.extend_from_slice(&order.0.to_be_bytes()),
+        Command::CancelOrder { order } => out.put_u128(order.0),
         Command::ReissueTicket { order, place } => {
-            out.extend_from_slice(&order.0.to_be_bytes());
-            out.extend_from_slice(&place.to_le_bytes());
+            out.put_u128(order.0);
+            out.put_u16_le(*place);
         }
         Command::SetTicketSecret { secret } => out.extend_from_slice(secret),
         Command::StartPayment { .. }
@@ -113,44 +111,43 @@ pub fn encode_body(command: &Command<'_>, out: &mut Vec<u8>) -> Result<(), Malfo
         | Command::RefundCharge { .. } => payments::encode(command, out),
         Command::Service(service) => service.put(out),
         Command::OpenRoom(plan) => {
-            let message = waiting_room::plan_to_proto(plan);
-            message.encode(out).map_err(|_| Malformed)?;
+            waiting_room::plan_to_proto(plan).encode(out).map_err(|_| Malformed)?;
         }
         Command::MoveRoom { lobby_at_ms, open_at_ms } => {
-            out.extend_from_slice(&lobby_at_ms.to_le_bytes());
-            out.extend_from_slice(&open_at_ms.to_le_bytes());
+            out.put_u64_le(*lobby_at_ms);
+            out.put_u64_le(*open_at_ms);
         }
         Command::SetRoom(SetRoom { is_paused, is_closed, ceilings, weights }) => {
             let paused = if *is_paused { ROOM_PAUSED } else { 0 };
             out.push(paused | if *is_closed { ROOM_CLOSED } else { 0 });
             encode_ceilings(ceilings, out);
-            weights.iter().for_each(|weight| out.extend_from_slice(&weight.to_le_bytes()));
+            weights.iter().for_each(|weight| out.put_u16_le(*weight));
         }
         Command::SetBeacon { beacon } => out.extend_from_slice(beacon),
         Command::RemoveVisitor { visitor, partner, reason } => {
-            out.extend_from_slice(&visitor.0.to_be_bytes());
-            out.extend_from_slice(&reason.to_le_bytes());
+            out.put_u128(visitor.0);
+            out.put_u32_le(*reason);
             if let Some(partner) = partner {
-                out.extend_from_slice(&partner.0.to_le_bytes());
+                out.put_u32_le(partner.0);
             }
         }
         Command::JoinRoom { visitor, class, party } => {
-            out.extend_from_slice(&visitor.0.to_be_bytes());
+            out.put_u128(visitor.0);
             out.push(*class);
             // A party of one is the default and is omitted.
             if *party > 1 {
                 out.push(*party);
             }
         }
-        Command::LeaveRoom { visitor } => out.extend_from_slice(&visitor.0.to_be_bytes()),
-        Command::ReleaseVisitors { up_to } => out.extend_from_slice(&up_to.to_le_bytes()),
+        Command::LeaveRoom { visitor } => out.put_u128(visitor.0),
+        Command::ReleaseVisitors { up_to } => out.put_u64_le(*up_to),
     }
     Ok(())
 }
 
 fn encode_seats(seats: &[SeatRef], out: &mut Vec<u8>) -> Result<(), Malformed> {
     let count = u32::try_from(seats.len()).map_err(|_| Malformed)?;
-    out.extend_from_slice(&count.to_le_bytes());
+    out.put_u32_le(count);
     seats.iter().for_each(|seat| put_seat(*seat, out));
     Ok(())
 }
@@ -165,9 +162,9 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
 fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
     let AdmissionLimits { per_minute, max_active, hold_ms } = *ceilings;
     for ceiling in [per_minute, max_active] {
-        out.extend_from_slice(&ceiling.unwrap_or(NO_CEILING).to_le_bytes());
+        out.put_u32_le(ceiling.unwrap_or(NO_CEILING));
     }
-    out.extend_from_slice(&hold_ms.to_le_bytes());
+    out.put_u32_le(hold_ms);
 }
 
 fn decode_ceilings(fields: &mut FieldReader<'_>) -> Option<AdmissionLimits> {
@@ -181,14 +178,14 @@ fn decode_ceilings(fields: &mut FieldReader<'_>) -> Option<AdmissionLimits> {
 
 fn put_seat(seat: SeatRef, out: &mut Vec<u8>) {
     let SeatRef { section, seat } = seat;
-    out.extend_from_slice(&section.to_le_bytes());
-    out.extend_from_slice(&seat.to_le_bytes());
+    out.put_u16_le(section);
+    out.put_u32_le(seat);
 }
 
 fn put_run(run: SeatRun, out: &mut Vec<u8>) {
     let SeatRun { section, count, first: seat } = run;
     put_seat(SeatRef { section, seat }, out);
-    out.extend_from_slice(&count.to_le_bytes());
+    out.put_u16_le(count);
 }
 
 /// Returns whether a partner may send this kind of call already in this binary layout (*packed*), and the body has a
@@ -325,8 +322,7 @@ fn decode_fields<'a>(
             while !fields.is_empty() {
                 runs.push(decode_run(fields)?);
             }
-            let seats = SeatRuns::from_slice(&runs);
-            Command::ReleaseSeats { hold, seats }
+            Command::ReleaseSeats { hold, seats: SeatRuns::from_slice(&runs) }
         }
         CommandKind::ConfirmHold => decode_confirmation(level, fields)?,
         CommandKind::PlaceHoldWithToken => {
@@ -336,7 +332,7 @@ fn decode_fields<'a>(
         }
         CommandKind::CancelOrder => Command::CancelOrder { order: OrderId(fields.id()?) },
         CommandKind::ReissueTicket => Command::ReissueTicket { order: OrderId(fields.id()?), place: fields.u16()? },
-        CommandKind::SetTicketSecret => Command::SetTicketSecret { secret: fields.take(32)?.try_into().ok()? },
+        CommandKind::SetTicketSecret => Command::SetTicketSecret { secret: fields.array()? },
         CommandKind::StartPayment
         | CommandKind::RecordCharge
         | CommandKind::RecordRefund
@@ -368,7 +364,7 @@ fn decode_fields<'a>(
                 weights: &scratch.sections,
             })
         }
-        CommandKind::SetBeacon => Command::SetBeacon { beacon: fields.take(32)?.try_into().ok()? },
+        CommandKind::SetBeacon => Command::SetBeacon { beacon: fields.array()? },
         CommandKind::RemoveVisitor => {
             Command::RemoveVisitor { visitor: VisitorId(fields.id()?), reason: fields.u32()?, partner: None }
         }

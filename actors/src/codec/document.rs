@@ -35,7 +35,7 @@ pub fn from_proto<'a>(document: &'a log::Document, scratch: &'a mut Scratch) -> 
     let key: [u8; 16] = key.as_ref().try_into().map_err(|_| Malformed)?;
     let header = Header {
         kind: u8::try_from(*kind).ok().and_then(CommandKind::from_number).ok_or(Malformed)?,
-        // A document needs no newer log format than its kind does.
+        // A document needs no later log level than its kind does.
         body_level: 0,
         partner: PartnerId(*partner),
         channel: ChannelId(u16::try_from(*channel).map_err(|_| Malformed)?),

@@ -17,7 +17,7 @@ pub(crate) struct CommandsPart<'a> {
     pub records: &'a [u8],
 }
 
-// Protobuf keys: the field number, then three bits of wire type.
+// Protobuf keys: the field number, then three bits of wire type, which is 0 for a varint and 2 for nested bytes.
 const PARTS: u8 = 1 << 3 | 2;
 const SALE_ID: u8 = 1 << 3;
 const AT_MS: u8 = 2 << 3;

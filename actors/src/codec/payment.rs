@@ -130,7 +130,6 @@ fn basket_state(sale: &Sale, id: OrderId) -> PaymentState {
     }
 }
 
-/// Lists the parts of a basket.
 pub fn basket(sale: &Sale, basket: &Basket) -> GetBasketResponse {
     let parts = basket.parts.iter().map(|part| BasketHold {
         event_id: part.event.0,

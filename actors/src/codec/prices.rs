@@ -10,6 +10,7 @@
 
 use std::sync::Arc;
 
+use bytes::BufMut as _;
 use onsale_core::orders::PriceList;
 use onsale_core::price::{
     AddOnSlots, AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule, TaxRounding,
@@ -90,8 +91,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         terms,
         presale_until_ms: *presale_until_ms,
     };
-    let source = source.clone();
-    Some(PriceList { list, source })
+    Some(PriceList { list, source: source.clone() })
 }
 
 fn widen(numbers: &[u16]) -> Vec<u32> {
@@ -154,16 +154,16 @@ fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
 }
 
 fn fee_to_proto(fee: &Fee) -> log::Fee {
-    let Fee { name, amount, per, tax_ppm, channels, share_ppm, types, on_free_tickets, by_post } = fee;
+    let Fee { ref name, amount, per, tax_ppm, ref channels, share_ppm, ref types, on_free_tickets, by_post } = *fee;
     log::Fee {
         name: name.clone(),
-        amount: *amount,
-        share: *share_ppm,
+        amount,
+        share: share_ppm,
         types: widen(types),
-        on_free_tickets: *on_free_tickets,
-        by_post: *by_post,
-        per_order: *per == FeePer::Order,
-        tax: *tax_ppm,
+        on_free_tickets,
+        by_post,
+        per_order: per == FeePer::Order,
+        tax: tax_ppm,
         channels: widen(channels),
     }
 }
@@ -185,11 +185,11 @@ fn fee_from_proto(stored: &log::Fee) -> Option<Fee> {
 
 fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
     let Rule {
-        kind,
-        types,
-        sections,
+        ref kind,
+        ref types,
+        ref sections,
         misses_slot,
-        add_on_slots,
+        ref add_on_slots,
         from_ms,
         until_ms,
         min_count,
@@ -197,8 +197,8 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         best_of,
         gives_rest,
         tickets_per_use,
-    } = rule;
-    let Limits { id, audience: buyers, budget, uses, uses_per_buyer, reopens } = limits;
+    } = *rule;
+    let Limits { ref id, ref audience, budget, uses, uses_per_buyer, reopens } = *limits;
     let kind = match kind {
         Kind::Percent { off_ppm } => RuleKind::Percent(*off_ppm),
         Kind::Amount { off } => RuleKind::Amount(*off),
@@ -215,23 +215,23 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
     };
     log::PriceRule {
         id: id.clone(),
-        buyers: buyers_to_proto(buyers),
-        budget: *budget,
-        uses: *uses,
+        buyers: buyers_to_proto(audience),
+        budget,
+        uses,
         stays_used: !reopens,
         types: widen(types),
         sections: widen(sections),
         add_on_slots: add_on_slots
             .as_ref()
             .map(|add_ons| log::AddOnSlots { untimed: widen(&add_ons.untimed), slots: widen(&add_ons.slots) }),
-        misses_slot: *misses_slot,
-        uses_per_buyer: *uses_per_buyer,
-        from_ms: *from_ms,
-        until_ms: *until_ms,
-        min_count: u32::from(*min_count),
-        min_total: *min_total,
+        misses_slot,
+        uses_per_buyer,
+        from_ms,
+        until_ms,
+        min_count: u32::from(min_count),
+        min_total,
         best_of: best_of.map(u32::from),
-        gives_rest: *gives_rest,
+        gives_rest,
         tickets_per_use: tickets_per_use.map(u32::from),
         kind: Some(kind),
     }
@@ -239,15 +239,15 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
 
 fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
     let log::PriceRule {
-        id,
-        buyers,
+        ref id,
+        ref buyers,
         budget,
         uses,
         stays_used,
-        types,
-        sections,
+        ref types,
+        ref sections,
         misses_slot,
-        add_on_slots,
+        ref add_on_slots,
         uses_per_buyer,
         from_ms,
         until_ms,
@@ -256,8 +256,8 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         best_of,
         gives_rest,
         tickets_per_use,
-        kind,
-    } = stored;
+        ref kind,
+    } = *stored;
     let kind = match kind.as_ref()? {
         RuleKind::Percent(off_ppm) => Kind::Percent { off_ppm: *off_ppm },
         RuleKind::Amount(off) => Kind::Amount { off: *off },
@@ -285,21 +285,21 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
             }
             None => None,
         },
-        misses_slot: *misses_slot,
-        from_ms: *from_ms,
-        until_ms: *until_ms,
-        min_count: u16::try_from(*min_count).ok()?,
-        min_total: *min_total,
+        misses_slot,
+        from_ms,
+        until_ms,
+        min_count: u16::try_from(min_count).ok()?,
+        min_total,
         best_of: best_of.map(u8::try_from).transpose().ok()?,
-        gives_rest: *gives_rest,
+        gives_rest,
         tickets_per_use: tickets_per_use.map(u16::try_from).transpose().ok()?,
     };
     let limits = Limits {
         id: id.clone(),
         audience: buyers_from_proto(buyers.as_ref())?,
-        budget: *budget,
-        uses: *uses,
-        uses_per_buyer: *uses_per_buyer,
+        budget,
+        uses,
+        uses_per_buyer,
         reopens: !stays_used,
     };
     Some((rule, limits))
@@ -311,29 +311,29 @@ const ORIGIN_FOLLOWS: u16 = u16::MAX;
 /// Appends the price of a hold or an order under its id.
 pub(crate) fn put_price(id: u128, price: &Price, out: &mut Vec<u8>) {
     let Price { version, origin, at_ms, eligible_rules, tickets, discounts, tax, total, codes } = price;
-    out.extend_from_slice(&id.to_be_bytes());
-    out.extend_from_slice(&version.to_le_bytes());
+    out.put_u128(id);
+    out.put_u32_le(*version);
     for word in [*at_ms, *eligible_rules, *tax as u64, *total as u64] {
-        out.extend_from_slice(&word.to_le_bytes());
+        out.put_u64_le(word);
     }
     if *origin > 0 {
-        out.extend_from_slice(&ORIGIN_FOLLOWS.to_le_bytes());
-        out.extend_from_slice(&origin.to_le_bytes());
+        out.put_u16_le(ORIGIN_FOLLOWS);
+        out.put_u32_le(*origin);
     }
-    out.extend_from_slice(&(tickets.len() as u16).to_le_bytes());
+    out.put_u16_le(tickets.len() as u16);
     for paid in tickets {
-        out.extend_from_slice(&paid.packed_kind().to_le_bytes());
-        out.extend_from_slice(&paid.price.to_le_bytes());
+        out.put_u16_le(paid.packed_kind());
+        out.put_i64_le(paid.price);
     }
     let flags = if codes.is_empty() { 0 } else { HAS_CODES };
-    out.extend_from_slice(&(discounts.len() as u32 | flags).to_le_bytes());
+    out.put_u32_le(discounts.len() as u32 | flags);
     if !codes.is_empty() {
         codes.put(out);
     }
     for AppliedDiscount { rule, ticket, amount } in discounts {
         out.push(*rule);
-        out.extend_from_slice(&ticket.to_le_bytes());
-        out.extend_from_slice(&amount.to_le_bytes());
+        out.put_u16_le(*ticket);
+        out.put_i64_le(*amount);
     }
 }
 

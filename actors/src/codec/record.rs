@@ -1,8 +1,7 @@
 //! Command records, the format in which a command travels from the gateway through the log to every replica.
 //!
 //! The layout is documented at `onsale.log.v1.Commands`. A record is encoded once, by the node that receives the call.
-//! Queues, the log and the network only copy its bytes. Byte 3 of the header holds flags and a *log level*: the version
-//! of the log format that the record needs.
+//! Queues, the log and the network only copy its bytes.
 
 mod spelling;
 
@@ -12,7 +11,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 use onsale_core::waiting_room::Token;
 use onsale_domain::command::{Command, CommandKind, Request, Service};
-use onsale_domain::sale::references::attempt;
+use onsale_domain::sale::references::{self, attempt};
 use onsale_domain::sale::{PrefetchHint, PrefetchIds};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -24,6 +23,10 @@ use super::command::{Malformed, Scratch, decode_body, encode_body};
 /// Bytes before the body.
 pub const HEADER_LEN: usize = 26;
 
+/// The offset of the command's kind. The record's 16-bit length precedes it.
+const KIND_AT: usize = 2;
+/// The offset of the byte with the header flags and the log level that the record needs.
+const FLAGS_AT: usize = 3;
 /// Header flag: the record ends with a *principal*, which names the person who issued the command, and its length.
 const HAS_PRINCIPAL: u8 = 128;
 
@@ -66,8 +69,8 @@ pub fn put_header(out: &mut Vec<u8>, header: Header, body_len: usize) -> Option<
     let len = u16::try_from(HEADER_LEN + body_len).ok()?;
     let mut bytes = [0; HEADER_LEN];
     bytes[0..2].copy_from_slice(&len.to_le_bytes());
-    bytes[2] = kind as u8;
-    bytes[3] = level;
+    bytes[KIND_AT] = kind as u8;
+    bytes[FLAGS_AT] = level;
     bytes[4..8].copy_from_slice(&partner.0.to_le_bytes());
     bytes[8..10].copy_from_slice(&channel.0.to_le_bytes());
     bytes[10..26].copy_from_slice(&key.0.to_be_bytes());
@@ -139,7 +142,7 @@ fn split_principal(rest: &[u8]) -> Option<(&[u8], &[u8])> {
 /// Returns a record's audit principal, which is empty unless a person issued the command.
 #[inline(always)]
 pub fn principal(record: &[u8]) -> &[u8] {
-    if record.get(3).is_none_or(|level| level & HAS_PRINCIPAL == 0) {
+    if record.get(FLAGS_AT).is_none_or(|level| level & HAS_PRINCIPAL == 0) {
         return &[];
     }
     let parts = record.get(HEADER_LEN..).and_then(split_principal);
@@ -152,36 +155,39 @@ pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
     let principal_len = u16::try_from(principal.len()).ok()?;
     let mut out = [record, principal, &principal_len.to_le_bytes()].concat();
     let len = u16::try_from(out.len()).ok()?;
-    let level = record.get(3).filter(|level| *level & HAS_PRINCIPAL == 0)?;
+    let level = record.get(FLAGS_AT).filter(|level| *level & HAS_PRINCIPAL == 0)?;
     out[..2].copy_from_slice(&len.to_le_bytes());
-    out[3] = level | HAS_PRINCIPAL;
+    out[FLAGS_AT] = level | HAS_PRINCIPAL;
     Some(out)
 }
 
 /// Returns a copy of the record with a partner's reference in place of a principal, or `None` if it would be too long.
 pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
-    let marked = [&[onsale_domain::sale::references::MARKER], reference.as_bytes()].concat();
+    let marked = [&[references::MARKER], reference.as_bytes()].concat();
     let mut out = with_principal(record, &marked)?;
-    let level = (out[3] & !FLAGS).max(Feature::PartnerReferences.level() as u8);
-    out[3] = (out[3] & FLAGS) | level;
+    let level = (out[FLAGS_AT] & !FLAGS).max(Feature::PartnerReferences.level() as u8);
+    out[FLAGS_AT] = (out[FLAGS_AT] & FLAGS) | level;
     Some(out)
 }
 
-/// Returns the partner's reference, if the record has one.
 #[inline]
 pub fn reference(record: &[u8]) -> Option<&str> {
-    onsale_domain::sale::references::parse(principal(record))
+    references::parse(principal(record))
 }
 
-/// Returns the kind of a record as its raw number.
 #[inline]
 pub fn kind_number(record: &[u8]) -> u8 {
-    record.get(2).copied().unwrap_or_default()
+    record.get(KIND_AT).copied().unwrap_or_default()
+}
+
+/// Returns whether any of the concatenated records erases personal data.
+pub(crate) fn any_erases(records: &[u8]) -> bool {
+    Records::new(records).filter_map(|it| CommandKind::from_number(kind_number(it))).any(CommandKind::erases)
 }
 
 /// Marks a `PLACE_HOLD` record as having a verified waiting-room pass.
 pub fn mark_pass_verified(record: &mut [u8]) {
-    if let Some(at) = record.get_mut(2).filter(|at| **at == CommandKind::PlaceHold as u8) {
+    if let Some(at) = record.get_mut(KIND_AT).filter(|at| **at == CommandKind::PlaceHold as u8) {
         *at = CommandKind::PlaceHoldWithPass as u8;
     }
 }
@@ -197,7 +203,7 @@ pub fn put_token(out: &mut Vec<u8>, start: usize, token: Token) {
     out.splice(body..body, encoded);
     let len = (out.len() - start) as u16;
     out[start..start + 2].copy_from_slice(&len.to_le_bytes());
-    out[start + 2] = CommandKind::PlaceHoldWithToken as u8;
+    out[start + KIND_AT] = CommandKind::PlaceHoldWithToken as u8;
 }
 
 /// Returns the buyer from a `PLACE_HOLD` body as the partner sent it, without a token.
@@ -236,7 +242,7 @@ pub fn set_default_ttl(record: &mut [u8], ttl_s: u32) {
     let ttl = at.and_then(|at| record.get_mut(HEADER_LEN..)?.get_mut(at));
     if let Some(ttl) = ttl.filter(|ttl| **ttl == [0; 4]) {
         ttl.copy_from_slice(&ttl_s.to_le_bytes());
-        record[3] |= HAS_DEFAULT_TTL;
+        record[FLAGS_AT] |= HAS_DEFAULT_TTL;
     }
 }
 
@@ -258,7 +264,7 @@ fn hash_without_attempt(record: &[u8], scratch: &mut Scratch) -> Option<u64> {
         let id = original.get_mut(at..)?.first_chunk_mut::<16>()?;
         let hold = attempt::canonical(HoldId(u128::from_be_bytes(*id)), header.key);
         *id = hold.0.to_be_bytes();
-        if record[3] & HAS_DEFAULT_TTL != 0 {
+        if record[FLAGS_AT] & HAS_DEFAULT_TTL != 0 {
             return hash_without_ttl(header.kind, &original);
         }
     } else if matches!(header.kind, CommandKind::HoldAddOns | CommandKind::HoldRenewal) {
@@ -316,11 +322,11 @@ pub fn decode<'a>(record: &'a [u8], scratch: &'a mut Scratch) -> Result<Request<
     let (header, body) = split(record).ok_or(Malformed)?;
     // The hash identifies a retry, so it must cover what the caller sent, and not what the node changed.
     let mut original_hash = None;
-    if record[3] & HAS_NORMALIZATION != 0 {
+    if record[FLAGS_AT] & HAS_NORMALIZATION != 0 {
         original_hash = Some(NormalizationTrailer::of(record).ok_or(Malformed)?.hash);
     } else if reference(record).is_some() {
         original_hash = hash_without_attempt(record, scratch);
-    } else if record[3] & HAS_DEFAULT_TTL != 0 {
+    } else if record[FLAGS_AT] & HAS_DEFAULT_TTL != 0 {
         original_hash = Some(hash_without_ttl(header.kind, body).ok_or(Malformed)?);
     }
     read(header, body, original_hash, scratch)
@@ -338,7 +344,7 @@ pub(super) fn read<'a>(
     let mut hash = original_hash.unwrap_or_else(|| xxh3_64_with_seed(body, hash_seed(kind)));
     let command = decode_body(kind, level, body, scratch)?;
     // Some commands differ between retries, for example in their encryption, so their canonical form is hashed.
-    if let onsale_domain::command::Command::Service(service) = &command
+    if let Command::Service(service) = &command
         && original_hash.is_none()
         && let Some(original) = service.canonical_bytes()
     {

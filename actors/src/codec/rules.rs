@@ -12,25 +12,25 @@ pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
         hold_seats_max,
         shared_buyers,
         test_mode,
-        channels,
-    } = rules;
+        ref channels,
+    } = *rules;
     let channels = channels
         .iter()
-        .map(|ChannelRules { channel, floor, cap, hold_ttl_ms }| log::ChannelRules {
+        .map(|&ChannelRules { channel, floor, cap, hold_ttl_ms }| log::ChannelRules {
             channel: u32::from(channel.0),
-            floor: *floor,
-            cap: *cap,
-            hold_ttl_ms: *hold_ttl_ms,
+            floor,
+            cap,
+            hold_ttl_ms,
         })
         .collect();
     log::SaleRules {
-        hold_ttl_ms: *hold_ttl_ms,
-        hold_lifetime_max_ms: *hold_lifetime_max_ms,
-        buyer_limit: *buyer_limit,
-        hold_seats_max: *hold_seats_max,
-        test_mode: *test_mode,
+        hold_ttl_ms,
+        hold_lifetime_max_ms,
+        buyer_limit,
+        hold_seats_max,
+        test_mode,
         channels,
-        shared_buyers: *shared_buyers,
+        shared_buyers,
     }
 }
 
@@ -42,23 +42,23 @@ pub fn from_proto(rules: &log::SaleRules) -> Option<SaleRules> {
         buyer_limit,
         hold_seats_max,
         test_mode,
-        channels,
+        ref channels,
         shared_buyers,
-    } = rules;
+    } = *rules;
     let channels = channels
         .iter()
-        .map(|log::ChannelRules { channel, floor, cap, hold_ttl_ms }| {
-            let channel = ChannelId(u16::try_from(*channel).ok()?);
-            Some(ChannelRules { channel, floor: *floor, cap: *cap, hold_ttl_ms: *hold_ttl_ms })
+        .map(|&log::ChannelRules { channel, floor, cap, hold_ttl_ms }| {
+            let channel = ChannelId(u16::try_from(channel).ok()?);
+            Some(ChannelRules { channel, floor, cap, hold_ttl_ms })
         })
         .collect::<Option<Vec<_>>>()?;
     Some(SaleRules {
-        hold_ttl_ms: *hold_ttl_ms,
-        hold_lifetime_max_ms: *hold_lifetime_max_ms,
-        buyer_limit: *buyer_limit,
-        hold_seats_max: *hold_seats_max,
-        shared_buyers: *shared_buyers,
-        test_mode: *test_mode,
+        hold_ttl_ms,
+        hold_lifetime_max_ms,
+        buyer_limit,
+        hold_seats_max,
+        shared_buyers,
+        test_mode,
         channels,
     })
 }

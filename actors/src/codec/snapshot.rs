@@ -7,25 +7,23 @@ pub mod chapters;
 mod legacy;
 mod payments;
 
-use bytes::Bytes;
+use bytes::{BufMut as _, Bytes};
 pub use legacy::{restore, to_proto};
 use onsale_core::features::Feature;
 use onsale_core::hold::Hold;
 use onsale_core::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
 use onsale_core::order::{Order, OrderState};
-use onsale_core::outcome::{Done, SeatRun, SeatRuns};
-use onsale_core::rejection::{Packed, Rejection};
+use onsale_core::outcome::{Done, SeatRuns};
 use onsale_core::seating::{EndedHold, Ending, SectionPlanes};
 use onsale_domain::Sale;
 use onsale_domain::sale::state::{SaleState, StateError};
 use onsale_log::v1 as log;
 use onsale_map::level::Level;
 
-use super::FieldReader;
 use super::command::{put_reference, reference};
+use super::{FieldReader, put_packed_rejection, put_run, read_rejection, read_run};
 
-/// An error in decoding a sale's snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotDecodeError {
     #[error("the field {0} cannot be read")]
@@ -45,7 +43,6 @@ pub enum SnapshotDecodeError {
     Later { kind: u32, version: u32 },
 }
 
-/// Encodes a sale's state in the snapshot format that belongs to `level`, the version of the replicated log.
 pub fn write(state: &SaleState, level: Level) -> log::SaleSnapshot {
     let mut snapshot = log::SaleSnapshot::default();
     if Feature::SnapshotChapters.is_active_at(level) {
@@ -85,39 +82,28 @@ pub(super) fn unpack<T>(bytes: &[u8], read: fn(&mut FieldReader<'_>) -> Option<T
 
 fn put_runs(seats: &SeatRuns, out: &mut Vec<u8>) {
     let runs = seats.as_slice();
-    out.extend_from_slice(&(runs.len() as u16).to_le_bytes());
+    out.put_u16_le(runs.len() as u16);
     runs.iter().for_each(|run| put_run(run, out));
-}
-
-fn put_run(run: &SeatRun, out: &mut Vec<u8>) {
-    let SeatRun { section, count, first } = run;
-    out.extend_from_slice(&section.to_le_bytes());
-    out.extend_from_slice(&count.to_le_bytes());
-    out.extend_from_slice(&first.to_le_bytes());
 }
 
 fn runs(fields: &mut FieldReader<'_>) -> Option<SeatRuns> {
     match fields.u16()? {
-        1 => Some(SeatRuns::One(run(fields)?)),
+        1 => Some(SeatRuns::One(read_run(fields)?)),
         count => {
-            let runs = (0..count).map(|_| run(fields)).collect::<Option<Vec<_>>>()?;
+            let runs = (0..count).map(|_| read_run(fields)).collect::<Option<Vec<_>>>()?;
             Some(SeatRuns::from_slice(&runs))
         }
     }
 }
 
-fn run(fields: &mut FieldReader<'_>) -> Option<SeatRun> {
-    Some(SeatRun { section: fields.u16()?, count: fields.u16()?, first: fields.u32()? })
-}
-
 fn put_hold(item: &Hold, out: &mut Vec<u8>) {
     let Hold { id, buyer, partner, channel, placed_at_ms, deadline_ms, seats } = item;
-    out.extend_from_slice(&id.0.to_be_bytes());
-    out.extend_from_slice(&buyer.0.to_be_bytes());
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&channel.0.to_le_bytes());
-    out.extend_from_slice(&placed_at_ms.to_le_bytes());
-    out.extend_from_slice(&deadline_ms.to_le_bytes());
+    out.put_u128(id.0);
+    out.put_u128(buyer.0);
+    out.put_u32_le(partner.0);
+    out.put_u16_le(channel.0);
+    out.put_u64_le(*placed_at_ms);
+    out.put_u64_le(*deadline_ms);
     put_runs(seats, out);
 }
 
@@ -135,12 +121,12 @@ fn hold(fields: &mut FieldReader<'_>) -> Option<Hold> {
 
 fn put_order(item: &Order, out: &mut Vec<u8>) {
     let Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats, state } = item;
-    out.extend_from_slice(&id.0.to_be_bytes());
-    out.extend_from_slice(&hold.0.to_be_bytes());
-    out.extend_from_slice(&buyer.0.to_be_bytes());
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&channel.0.to_le_bytes());
-    out.extend_from_slice(&placed_at_ms.to_le_bytes());
+    out.put_u128(id.0);
+    out.put_u128(hold.0);
+    out.put_u128(buyer.0);
+    out.put_u32_le(partner.0);
+    out.put_u16_le(channel.0);
+    out.put_u64_le(*placed_at_ms);
     out.push(match state {
         OrderState::Paid => 1,
         OrderState::Cancelled => 2,
@@ -167,7 +153,7 @@ fn order(fields: &mut FieldReader<'_>) -> Option<Order> {
 
 fn put_ended(item: &EndedHold, out: &mut Vec<u8>) {
     let EndedHold { hold, ending } = item;
-    out.extend_from_slice(&hold.0.to_be_bytes());
+    out.put_u128(hold.0);
     out.push(match ending {
         Ending::Confirmed => 1,
         Ending::Released => 2,
@@ -190,12 +176,12 @@ fn ended_hold(fields: &mut FieldReader<'_>) -> Option<EndedHold> {
 fn put_success(item: &RememberedSuccess, out: &mut Vec<u8>) {
     let RememberedSuccess { partner, key, request_hash, at_ms, done } = item;
     let Done { revision, deadline_ms, seats } = done;
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&key.0.to_be_bytes());
-    out.extend_from_slice(&request_hash.to_le_bytes());
-    out.extend_from_slice(&at_ms.to_le_bytes());
-    out.extend_from_slice(&revision.0.to_le_bytes());
-    out.extend_from_slice(&deadline_ms.to_le_bytes());
+    out.put_u32_le(partner.0);
+    out.put_u128(key.0);
+    out.put_u64_le(*request_hash);
+    out.put_u64_le(*at_ms);
+    out.put_u64_le(revision.0);
+    out.put_u64_le(*deadline_ms);
     put_runs(seats, out);
 }
 
@@ -211,37 +197,24 @@ fn success(fields: &mut FieldReader<'_>) -> Option<RememberedSuccess> {
 
 fn put_rejection(item: &RememberedRejection, out: &mut Vec<u8>) {
     let RememberedRejection { partner, key, request_hash, rejection } = item;
-    // Every rejection packs into the same fields. The meaning of `a` and `b` depends on `reason`.
-    let Packed { reason, section, seat, a, b } = rejection.pack();
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&key.0.to_be_bytes());
-    out.extend_from_slice(&request_hash.to_le_bytes());
-    out.extend_from_slice(&reason.to_le_bytes());
-    out.extend_from_slice(&section.to_le_bytes());
-    out.extend_from_slice(&seat.to_le_bytes());
-    out.extend_from_slice(&a.to_le_bytes());
-    out.extend_from_slice(&b.to_le_bytes());
+    out.put_u32_le(partner.0);
+    out.put_u128(key.0);
+    out.put_u64_le(*request_hash);
+    put_packed_rejection(*rejection, out);
 }
 
 fn remembered_rejection(fields: &mut FieldReader<'_>) -> Option<RememberedRejection> {
     let partner = PartnerId(fields.u32()?);
     let key = IdempotencyKey(fields.id()?);
     let request_hash = fields.u64()?;
-    let packed = Packed {
-        reason: fields.u16()?,
-        section: fields.u16()?,
-        seat: fields.u32()?,
-        a: fields.u64()?,
-        b: fields.u64()?,
-    };
-    Some(RememberedRejection { partner, key, request_hash, rejection: Rejection::unpack(packed)? })
+    Some(RememberedRejection { partner, key, request_hash, rejection: read_rejection(fields)? })
 }
 
 /// Appends the creation time up to which a partner's idempotency keys may have been evicted.
 fn put_watermark(item: &Watermark, out: &mut Vec<u8>) {
     let Watermark { partner, made_at_ms } = item;
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&made_at_ms.to_le_bytes());
+    out.put_u32_le(partner.0);
+    out.put_u64_le(*made_at_ms);
 }
 
 fn watermark(fields: &mut FieldReader<'_>) -> Option<Watermark> {

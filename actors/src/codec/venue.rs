@@ -1,5 +1,6 @@
 //! Converts a venue to and from its stored Protobuf message.
 
+use bytes::BufMut as _;
 use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_log::v1 as log;
 
@@ -18,9 +19,9 @@ fn section_to_proto(section: &SectionPlan) -> log::VenueSection {
         SectionPlan::Seated { focal_x, focal_y, rows } => {
             let mut seats = Vec::new();
             for SeatPlan { x, y, category, attributes, aisle_after } in rows.iter().flat_map(|row| &row.seats) {
-                seats.extend_from_slice(&x.to_le_bytes());
-                seats.extend_from_slice(&y.to_le_bytes());
-                seats.extend_from_slice(&category.to_le_bytes());
+                seats.put_i32_le(*x);
+                seats.put_i32_le(*y);
+                seats.put_u16_le(*category);
                 seats.push(attributes.0);
                 seats.push(u8::from(*aisle_after));
             }

@@ -10,7 +10,7 @@
 //! - `outside`: the tickets taken with tokens from a partner's own waiting room.
 //! - `passed_with`: the tickets that were left when a party was skipped as too large.
 
-use bytes::Bytes;
+use bytes::{BufMut as _, Bytes};
 use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
 use onsale_core::waiting_room::pace::AdmissionLimits;
 use onsale_core::waiting_room::shuffle::Seed;
@@ -25,6 +25,7 @@ use super::snapshot::{pack, unpack};
 
 pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
     let Plan { lobby_at_ms, open_at_ms, seed, waits_for_beacon, pass_ttl_ms, pass_tickets, ceilings, lanes } = plan;
+    let AdmissionLimits { per_minute, max_active, hold_ms } = *ceilings;
     let lanes = lanes.iter().map(|lane| {
         let LaneRules { channel, class, weight } = *lane;
         log::RoomLane {
@@ -41,7 +42,7 @@ pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
         pass_ttl_ms: *pass_ttl_ms,
         pass_tickets: u32::from(*pass_tickets),
         lanes: lanes.collect(),
-        ceilings: Some(ceilings_to_proto(ceilings)),
+        ceilings: Some(log::RoomCeilings { per_minute, max_active, hold_ms }),
     }
 }
 
@@ -49,6 +50,7 @@ pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
 pub(crate) fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
     let log::RoomPlan { lobby_at_ms, open_at_ms, seed, waits_for_beacon, pass_ttl_ms, pass_tickets, lanes, ceilings } =
         plan;
+    let log::RoomCeilings { per_minute, max_active, hold_ms } = *ceilings.as_ref()?;
     let lane = |lane: &log::RoomLane| {
         let log::RoomLane { channel, class, weight } = *lane;
         Some(LaneRules {
@@ -64,19 +66,9 @@ pub(crate) fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
         waits_for_beacon: *waits_for_beacon,
         pass_ttl_ms: *pass_ttl_ms,
         pass_tickets: u16::try_from(*pass_tickets).ok()?,
-        ceilings: ceilings_from_proto(ceilings.as_ref()?),
+        ceilings: AdmissionLimits { per_minute, max_active, hold_ms },
         lanes: lanes.iter().map(lane).collect::<Option<_>>()?,
     })
-}
-
-fn ceilings_to_proto(ceilings: &AdmissionLimits) -> log::RoomCeilings {
-    let AdmissionLimits { per_minute, max_active, hold_ms } = *ceilings;
-    log::RoomCeilings { per_minute, max_active, hold_ms }
-}
-
-fn ceilings_from_proto(ceilings: &log::RoomCeilings) -> AdmissionLimits {
-    let log::RoomCeilings { per_minute, max_active, hold_ms } = *ceilings;
-    AdmissionLimits { per_minute, max_active, hold_ms }
 }
 
 pub(super) fn to_proto(room: &RoomState) -> log::RoomContents {
@@ -108,13 +100,9 @@ pub(super) fn to_proto(room: &RoomState) -> log::RoomContents {
         beacon: beacon.map_or_else(Vec::new, Vec::from).into(),
         lobby_len: *lobby_len,
         visitors: pack_visitors(visitors),
-        credits: pack(credits, |credit, out| {
-            out.extend_from_slice(&credit.to_le_bytes());
-        }),
+        credits: pack(credits, |credit, out| out.put_i64_le(*credit)),
         removals: pack(removals, put_removal),
-        released: pack(released, |number, out| {
-            out.extend_from_slice(&number.to_le_bytes());
-        }),
+        released: pack(released, |number, out| out.put_u32_le(*number)),
         passes: pack(passes, put_pass),
         outside: pack(outside, put_token_usage),
     }
@@ -171,9 +159,9 @@ const VISITOR_LEN: usize = 28;
 
 fn put_visitor(visitor: &VisitorState, out: &mut Vec<u8>) {
     let VisitorState { visitor, partner, joined_s, lane, phase, party, passed_with } = visitor;
-    out.extend_from_slice(&visitor.0.to_be_bytes());
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&joined_s.to_le_bytes());
+    out.put_u128(visitor.0);
+    out.put_u32_le(partner.0);
+    out.put_u32_le(*joined_s);
     out.push(*lane);
     out.push(match phase {
         VisitorPhase::Waiting => 0,
@@ -212,10 +200,10 @@ fn put_removal(removal: &Removal, out: &mut Vec<u8>) {
         Reason::Left => (0, 0),
         Reason::Rule(rule) => (1, *rule),
     };
-    out.extend_from_slice(&number.to_le_bytes());
-    out.extend_from_slice(&at_ms.to_le_bytes());
+    out.put_u32_le(*number);
+    out.put_u64_le(*at_ms);
     out.push(by_rule);
-    out.extend_from_slice(&rule.to_le_bytes());
+    out.put_u32_le(rule);
 }
 
 fn read_removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
@@ -230,17 +218,17 @@ fn read_removal(fields: &mut FieldReader<'_>) -> Option<Removal> {
 
 fn put_pass(pass: &PassState, out: &mut Vec<u8>) {
     let PassState { number, ends_ms, spent } = pass;
-    out.extend_from_slice(&number.to_le_bytes());
-    out.extend_from_slice(&ends_ms.to_le_bytes());
-    out.extend_from_slice(&spent.to_le_bytes());
+    out.put_u32_le(*number);
+    out.put_u64_le(*ends_ms);
+    out.put_u16_le(*spent);
 }
 
 fn put_token_usage(state: &TokenUsageState, out: &mut Vec<u8>) {
     let TokenUsageState { partner, visitor, ends_ms, taken } = state;
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&visitor.0.to_be_bytes());
-    out.extend_from_slice(&ends_ms.to_le_bytes());
-    out.extend_from_slice(&taken.to_le_bytes());
+    out.put_u32_le(partner.0);
+    out.put_u128(visitor.0);
+    out.put_u64_le(*ends_ms);
+    out.put_u16_le(*taken);
 }
 
 fn read_token_usage(fields: &mut FieldReader<'_>) -> Option<TokenUsageState> {

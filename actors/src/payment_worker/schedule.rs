@@ -1,6 +1,6 @@
 //! Chooses the payment worker's next steps, and decides when a step is repeated.
 //!
-//! A *step* is work for one order at its payment provider: polling the payment (`Step::Ask`), closing it, or making its
+//! A *step* is work for one order at its payment provider: polling the payment, closing it, or making its
 //! refunds. A step is *due* for as long as the sale lists it as pending, and *ready* once its retry delay has passed
 //! too. Ready steps are queued in *lanes*, one for each provider and kind of step.
 //!
@@ -26,8 +26,15 @@ const DOUBLINGS_MAX: u32 = 5;
 const QUEUE_MAX: usize = 1_000;
 
 pub(super) type Key = (OrderId, Step);
-/// A provider's name and a kind of step: 0 for polls, 1 for closings and 2 for refunds.
-pub(super) type LaneName = (String, u8);
+/// A provider's name and a kind of step.
+pub(super) type LaneName = (String, LaneKind);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum LaneKind {
+    Poll,
+    Close,
+    Refund,
+}
 
 pub(super) fn key(due: &PaymentTask) -> Key {
     (due.order(), due.step())
@@ -83,9 +90,9 @@ impl Schedule {
         // All refunds of one order are one step.
         for step in ready.chunk_by(|a, b| key(a) == key(b)) {
             let kind = match step[0].step() {
-                Step::Ask => 0,
-                Step::Close => 1,
-                Step::Refund { .. } => 2,
+                Step::Poll => LaneKind::Poll,
+                Step::Close => LaneKind::Close,
+                Step::Refund { .. } => LaneKind::Refund,
             };
             lanes.entry((step[0].provider().as_str(), kind)).or_default().push(step);
         }
@@ -119,7 +126,7 @@ mod tests {
         let (mut schedule, start, mut counts) = (Schedule::default(), Instant::now(), vec![0; payments]);
         for second in 0..seconds {
             let now = start + Duration::from_secs(second);
-            let due = (0..payments as u128).map(|order| PaymentTask::Ask {
+            let due = (0..payments as u128).map(|order| PaymentTask::Poll {
                 order: OrderId(order),
                 provider: Default::default(),
                 is_over: false,

@@ -75,7 +75,7 @@ impl Job {
 /// Sends a step's commands to all its events concurrently, and records the conclusion in the coordinating event.
 /// Returns whether that succeeded.
 pub async fn take_season_step(events: &dyn SaleClient, step: &SeasonStep, now_ms: u64) -> bool {
-    let replies = join_all(step.asks.iter().map(|(event, command)| events.ask(*event, command))).await;
+    let replies = join_all(step.commands.iter().map(|(event, command)| events.ask(*event, command))).await;
     match step.conclude(&replies, now_ms) {
         Some(conclusion) => events.ask(step.home, &conclusion).await == StepReply::Done,
         None => false,

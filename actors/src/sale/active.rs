@@ -1,7 +1,7 @@
 //! The sales that the node's tick visits. An idle sale is not among them, so it costs no CPU time.
 
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
 use onsale_units::lock;
 
@@ -16,23 +16,19 @@ impl ActiveSales {
     pub(super) fn add(&self, shared: &Arc<Shared>) {
         if !shared.is_listed.swap(true, Ordering::AcqRel) {
             let shared = Arc::clone(shared);
-            self.lock().push(SaleHandle { shared });
+            lock(&self.0).push(SaleHandle { shared });
         }
     }
 
     /// Visits the active sales, and removes those that have become idle.
     pub fn for_each(&self, mut visit: impl FnMut(&SaleHandle)) {
-        self.lock().retain(|sale| {
+        lock(&self.0).retain(|sale| {
             let stays = sale.shared.refresh_listing();
             if stays {
                 visit(sale);
             }
             stays
         });
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<SaleHandle>> {
-        lock(&self.0)
     }
 }
 

@@ -193,7 +193,7 @@ pub(crate) async fn spawn(
 fn change_log_capacity(state: &State, changes_max: usize) -> usize {
     let counts = match state {
         State::Live { sale, .. } => sale.counts(),
-        State::Archived(archived) => archived.summary.counts,
+        State::Archived(archived) => archived.resident.summary.counts,
         State::Frozen(_) => Default::default(),
     };
     let seats = (counts.free + counts.held + counts.sold + counts.blocked) as usize;

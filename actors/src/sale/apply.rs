@@ -13,8 +13,9 @@ use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::outcome::{Done, Outcome};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::command::{Command, CommandKind, Request, Service};
+use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::sale::SaleImage;
+use onsale_domain::sale::references::attempt;
 use onsale_log::v1 as log;
 use onsale_map::index_in_group;
 use onsale_map::level::Level;
@@ -109,8 +110,8 @@ impl Owner {
         self.context.applied.lock().record(self.id.0);
     }
 
-    /// Raises the sale to the entry's log level, the version of the rules that decide its commands. The journal
-    /// restarts, because its commands were decided under the old rules. A frozen sale is raised when it is unfrozen.
+    /// Raises the sale to the entry's log level. The journal restarts, because its commands were decided under the old
+    /// rules. A frozen sale is raised when it is unfrozen.
     fn adopt_log_level(&mut self, level: Level) {
         if let State::Live { sale, journal } = &mut self.state
             && sale.level() != level
@@ -127,8 +128,7 @@ impl Owner {
         }
         let is_leader = self.term.is_some();
         if is_leader {
-            let metrics = &self.context.metrics;
-            metrics.observe_changes(self.size, &self.changes);
+            self.context.metrics.observe_changes(self.size, &self.changes);
         }
         self.change_log.push(&self.changes);
         // No wake-up is lost, because a watcher registers and then reads through the mailbox before it waits.
@@ -215,9 +215,7 @@ impl Owner {
                     let applied_len: usize = applied.map(<[u8]>::len).sum();
                     journal.add(at_ms, &records[..applied_len]);
                     // Detect erasures from the commands' kinds, because a half-changed sale must not be read.
-                    has_erased = Records::new(&records[..applied_len])
-                        .filter_map(|bytes| CommandKind::from_number(record::kind_number(bytes)))
-                        .any(|kind| kind.erases());
+                    has_erased = record::any_erases(&records[..applied_len]);
                 }
             }
         }
@@ -245,10 +243,9 @@ impl Owner {
             return;
         };
         let (changes, faults) = (&mut self.changes, &self.context.faults);
-        let applied = match document::from_proto(document, &mut self.scratch) {
-            Ok(request) => apply_request(sale, at_ms, &request, &document.principal, changes, faults),
-            // The document was validated before it was proposed.
-            Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
+        let applied = {
+            let request = document::from_proto(document, &mut self.scratch);
+            apply_decoded(sale, at_ms, &request, &document.principal, changes, faults)
         };
         // Free the buffers, which a document may have made very large.
         self.scratch = Scratch::default();
@@ -326,7 +323,7 @@ impl DetailRequest {
             Command::PlaceHold(it) if it.options.is_some() => Some(DetailRequest::Price(it.hold, partner)),
             Command::StartPayment { order, .. } => Some(DetailRequest::Payment(*order, partner)),
             Command::Service(service) => match &**service {
-                Service::MakeDeal { ask: deal } => Some(DetailRequest::Payment(deal.order, partner)),
+                Service::MakeDeal { params } => Some(DetailRequest::Payment(params.order, partner)),
                 Service::PaySeason { order, .. } => Some(DetailRequest::Payment(*order, partner)),
                 Service::PayBasket { basket, .. } => Some(DetailRequest::Payment(basket.order, partner)),
                 _ => None,
@@ -340,7 +337,7 @@ impl DetailRequest {
         match self {
             DetailRequest::Price(hold, partner) => {
                 let mut held = done.clone();
-                let hold = onsale_domain::sale::references::attempt::resolve(hold, &mut held);
+                let hold = attempt::resolve(hold, &mut held);
                 sale.reported_price(hold, partner, &held.seats)
                     .map(|priced| responder.put_priced(log_index, done, &priced.price))
                     .is_some()
@@ -363,24 +360,10 @@ fn apply_decoded(
     changes: &mut Vec<Change>,
     faults: &Faults,
 ) -> Applied {
-    match request {
-        Ok(request) => apply_request(sale, at_ms, request, principal, changes, faults),
-        Err(_) => Applied::Decided(Outcome::Rejected(Rejection::Bug)),
-    }
-}
-
-#[inline(always)]
-fn apply_request(
-    sale: &mut Sale,
-    at_ms: u64,
-    request: &Request<'_>,
-    principal: &[u8],
-    changes: &mut Vec<Change>,
-    faults: &Faults,
-) -> Applied {
-    if faults.skips(request.key) {
-        return Applied::Decided(Outcome::Rejected(Rejection::Bug));
-    }
+    let request = match request {
+        Ok(request) if !faults.skips(request.key) => request,
+        _ => return Applied::Decided(Outcome::Rejected(Rejection::Bug)),
+    };
     let changes_before = changes.len();
     let result = catch_unwind(AssertUnwindSafe(|| {
         faults.inject(request.key);
@@ -415,7 +398,6 @@ fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     }
 }
 
-/// Rebuilds a sale from a checkpoint and a journal.
 fn replay(checkpoint: &SaleImage, journal: &[JournalEntry], faults: &Faults) -> Result<Sale, String> {
     let mut sale = Sale::restore(checkpoint.state()).map_err(|error| format!("{error:?}"))?;
     let mut scratch = Scratch::default();
@@ -426,9 +408,9 @@ fn replay(checkpoint: &SaleImage, journal: &[JournalEntry], faults: &Faults) -> 
             // Every one of these was applied before without a panic.
             let request = record::decode(bytes, &mut scratch);
             let principal = record::principal(bytes);
-            match apply_decoded(&mut sale, *at_ms, &request, principal, &mut changes, faults) {
-                Applied::Decided(_) => {}
-                Applied::Panicked(message) => return Err(message),
+            if let Applied::Panicked(why) = apply_decoded(&mut sale, *at_ms, &request, principal, &mut changes, faults)
+            {
+                return Err(why);
             }
         }
     }
@@ -443,12 +425,11 @@ pub(crate) fn apply_part(
     faults: &Faults,
 ) -> Result<(), String> {
     let mut scratch = Scratch::default();
-    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| {
-        let applied = apply_decoded(sale, part.at_ms, &request, principal, changes, faults);
-        match applied {
-            Applied::Decided(_) => Ok(()),
-            Applied::Panicked(message) => Err(message),
-        }
+    let mut apply = |request: Result<Request<'_>, Malformed>, principal: &[u8]| match apply_decoded(
+        sale, part.at_ms, &request, principal, changes, faults,
+    ) {
+        Applied::Decided(_) => Ok(()),
+        Applied::Panicked(message) => Err(message),
     };
     match &part.body {
         Some(log::part::Body::Commands(commands)) => Records::new(&commands.records).try_for_each(|bytes| {

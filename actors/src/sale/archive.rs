@@ -40,28 +40,20 @@ const RETRY_MS: u32 = 1_000;
 pub(crate) struct ArchivedSale {
     /// A `SaleSnapshot` with its layout and its state.
     stored: Box<dyn ArchivedBytes>,
-    pub has_vault: bool,
-    level: Level,
-    pub(super) summary: Summary,
-    pub(super) stats: SaleStats,
-    pub(super) references: Fingerprints,
-    pub(super) remarks: Remarks,
-    audit_period_ms: (u64, u64),
-    partners: Arc<PartnerSummary>,
-    cached: Mutex<CachedSummary>,
+    pub(super) resident: Resident,
 }
 
 /// The summaries that stay in memory after a sale is archived.
-struct Resident {
-    has_vault: bool,
+pub(super) struct Resident {
+    pub has_vault: bool,
     level: Level,
-    summary: Summary,
-    stats: SaleStats,
-    references: Fingerprints,
-    remarks: Remarks,
+    pub summary: Summary,
+    pub stats: SaleStats,
+    pub references: Fingerprints,
+    pub remarks: Remarks,
     audit_period_ms: (u64, u64),
-    partners: PartnerSummary,
-    cached: CachedSummary,
+    partners: Arc<PartnerSummary>,
+    cached: Mutex<CachedSummary>,
 }
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
@@ -76,14 +68,14 @@ struct ArchiveCandidate {
 }
 
 /// Returns whether the sale has had no command for the configured time.
-fn has_waited(sale: &Sale, context: &SaleContext) -> bool {
+fn is_long_idle(sale: &Sale, context: &SaleContext) -> bool {
     context.clock.now_ms().saturating_sub(sale.now_ms()) >= context.config.archive_after_ms
 }
 
 /// Returns whether the sale is over, or closed and idle for long enough, and has no pending deadlines or leader tasks.
 /// `starts_at_ms` is the event's start in the cluster map, or 0 if unknown.
 fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
-    let (now_ms, has_waited) = (context.clock.now_ms(), has_waited(sale, context));
+    let (now_ms, has_waited) = (context.clock.now_ms(), is_long_idle(sale, context));
     // A sale that is ahead of the clock stays in memory, where the checks of the clock find it.
     if sale.organiser().is_some() || (!has_waited && sale.now_ms() > now_ms) {
         return false;
@@ -119,29 +111,17 @@ impl Resident {
             references: Fingerprints::new(sale.extensions()),
             remarks: Remarks::new(sale),
             audit_period_ms: sale.audit_log().period_ms(),
-            partners: sale.partner_summary(),
-            cached: archive.summarise(id, sale, layout, now_ms),
+            partners: Arc::new(sale.partner_summary()),
+            cached: Mutex::new(archive.summarise(id, sale, layout, now_ms)),
         })
     }
 
     /// Writes the snapshot to the archive, blocking. If that fails, the sale stays in memory.
     fn store(self, snapshot: &log::SaleSnapshot, context: &SaleContext) -> Option<Arc<ArchivedSale>> {
-        let bytes = snapshot.encode_to_vec();
-        let stored = context.archive.get()?.put(bytes);
+        let stored = context.archive.get()?.put(snapshot.encode_to_vec());
         let stored =
             stored.inspect_err(|error| tracing::warn!(%error, "cannot archive a finished sale; it stays in memory"));
-        Some(Arc::new(ArchivedSale {
-            stored: stored.ok()?,
-            has_vault: self.has_vault,
-            level: self.level,
-            summary: self.summary,
-            stats: self.stats,
-            references: self.references,
-            remarks: self.remarks,
-            audit_period_ms: self.audit_period_ms,
-            partners: Arc::new(self.partners),
-            cached: Mutex::new(self.cached),
-        }))
+        Some(Arc::new(ArchivedSale { stored: stored.ok()?, resident: self }))
     }
 }
 
@@ -165,7 +145,7 @@ impl ArchivedSale {
         if context.archive.get().is_none() || !is_finished(sale, 0, context) {
             return None;
         }
-        if !has_waited(sale, context)
+        if !is_long_idle(sale, context)
             && let Some(rest) = allowance.checked_sub(budget::weight(sale))
         {
             *allowance = rest;
@@ -193,7 +173,7 @@ impl ArchivedSale {
     }
 
     fn cached(&self) -> MutexGuard<'_, CachedSummary> {
-        lock(&self.cached)
+        lock(&self.resident.cached)
     }
 
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
@@ -224,14 +204,9 @@ impl SaleHandle {
         };
         let (scan, background) = (candidate.scan, Arc::clone(&candidate.context.background));
         if let Some(Some(archived)) = background.run_blocking("rest", || candidate.store()).await {
-            self.offload(archived, scan).await;
+            // If the actor has stopped, its memory is already free.
+            let _stopped = self.inspect(move |owner| owner.offload(archived, scan)).await;
         }
-    }
-
-    /// Frees the sale's state, unless it has been used since `archive_candidate`.
-    async fn offload(&self, archived: Arc<ArchivedSale>, scan: u64) {
-        // If the actor has stopped, its memory is already free.
-        let _stopped = self.inspect(move |owner| owner.offload(archived, scan)).await;
     }
 
     /// Like `read_now`, for periodic scans of all sales. It does not keep a sale in memory. An archived sale is
@@ -287,7 +262,7 @@ impl SaleHandle {
     /// Returns the log level of the sale's last entry, without loading an archived sale.
     pub async fn level(&self) -> Result<Level, ReadFailure> {
         let level = |owner: &mut Owner| match owner.archived() {
-            Some(archived) => Ok(archived.level),
+            Some(archived) => Ok(archived.resident.level),
             None => owner.live().map(Sale::level),
         };
         self.inspect(level).await?
@@ -295,17 +270,15 @@ impl SaleHandle {
 
     /// Returns whether the sale is archived, and has no unmatched money.
     pub fn is_archived_and_settled(&self) -> bool {
-        self.settled_archive().is_some_and(|it| it.stats.payments.unmatched == 0)
+        self.settled_archive().is_some_and(|it| it.resident.stats.payments.unmatched == 0)
     }
 
-    /// Returns the period that the sale's audit log covers, if the sale is archived.
     pub async fn archived_audit_period_ms(&self) -> Option<(u64, u64)> {
-        Some(self.settled_archive()?.audit_period_ms)
+        Some(self.settled_archive()?.resident.audit_period_ms)
     }
 
-    /// Returns `None` unless the sale is archived.
     pub async fn archived_partners(&self) -> Option<Arc<PartnerSummary>> {
-        Some(Arc::clone(&self.settled_archive()?.partners))
+        Some(Arc::clone(&self.settled_archive()?.resident.partners))
     }
 
     /// Calls `read` with cursors that enclose what happened at the group's log indices `after + 1..=through`, unless
@@ -323,7 +296,7 @@ impl SaleHandle {
             let read = move |sale: &Sale| read(sale, start, end.unwrap_or(sale.feed_end()));
             match &owner.state {
                 State::Live { sale, .. } => Some(Ok(read(sale))),
-                State::Archived(archived) if archived.partners.partners.contains(&partner) => {
+                State::Archived(archived) if archived.resident.partners.partners.contains(&partner) => {
                     Some(Err((Arc::clone(archived), owner.context.clone(), read)))
                 }
                 State::Archived(_) | State::Frozen(_) => None,
@@ -372,7 +345,7 @@ impl Owner {
             return None;
         }
         let sale = self.live().ok()?;
-        let is_due = is_urgent || has_waited(sale, &self.context);
+        let is_due = is_urgent || is_long_idle(sale, &self.context);
         if !is_due || !is_finished(sale, starts_at_ms, &self.context) {
             return None;
         }
@@ -393,6 +366,7 @@ impl Owner {
             && !self.is_being_copied()
     }
 
+    /// Frees the sale's state, unless it has been used since `archive_candidate`.
     fn offload(&mut self, archived: Arc<ArchivedSale>, scan: u64) {
         // The timer's scans overlap with those of a replay, and a later one may have cleared `was_used`.
         if scan != self.archive_scans || self.was_used || !self.is_idle() || self.live().is_err() {
@@ -426,7 +400,7 @@ impl Owner {
                 self.leave_queue(calls.call_ids.len());
                 fail_calls(calls, FailureReason::Busy, RETRY_MS);
             }
-            Message::Document(mut import) => import.caller.answer_failed(FailureReason::Busy, RETRY_MS),
+            Message::Document(mut call) => call.caller.answer_failed(FailureReason::Busy, RETRY_MS),
             // Dropping a read closes its reply channel.
             _ => {}
         }

@@ -87,12 +87,12 @@ impl ChangeLog {
         let Some(last) = changes.last() else { return };
         self.cached = None;
         let excess = (self.ring.len() + changes.len()).saturating_sub(self.capacity);
-        let (evicted_count, new) = (excess.min(self.ring.len()), changes);
+        let evicted_count = excess.min(self.ring.len());
         if let Some(evicted) = self.ring.drain(..evicted_count).next_back() {
             self.from = evicted.revision;
         }
         // The batch itself may exceed the capacity.
-        let (skipped, retained) = new.split_at(excess - evicted_count);
+        let (skipped, retained) = changes.split_at(excess - evicted_count);
         if let Some(evicted) = skipped.last() {
             self.from = evicted.revision;
         }
@@ -141,7 +141,6 @@ impl ChangeLog {
     }
 }
 
-/// A watcher's cursor in a sale's changes.
 pub struct ChangeFeed {
     sale: SaleHandle,
     at: Revision,

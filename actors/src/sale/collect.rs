@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_core::outcome::Outcome;
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Request, SeatEffect, Service};
@@ -14,6 +13,7 @@ use onsale_log::v1 as log;
 use prost::Message as _;
 use tokio::time::Instant;
 
+use super::clock_offset::Activity;
 use super::future_keys::AHEAD_OF_LOG_MAX_MS;
 use super::in_flight::InFlight;
 use super::message::{DocumentCall, Note};
@@ -53,11 +53,11 @@ impl Owner {
     pub(super) fn propose_batches(&mut self) {
         self.retry_stalled();
         self.skip_gap();
-        self.sync_clock_offset(false);
+        self.sync_clock_offset(Activity::Idle);
         // Only the leader has a `term`. A `stalled` proposal found the group's queue full, and must go first. Calls
         // also wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
         while self.term.is_some() && self.context.clock.is_set() && self.stalled.is_none() && self.may_propose() {
-            self.sync_clock_offset(true);
+            self.sync_clock_offset(Activity::HasCalls);
             self.sync_sellers();
             self.sync_holders();
             if self.stalled.is_some() {
@@ -180,7 +180,7 @@ impl Owner {
     }
 
     /// Adds calls to a batch. A call is answered at once instead if its kind is unknown, it lacks a required pass, its
-    /// key is from the future, or it buys what is over by an unconfirmed time.
+    /// key is from the future, or its sales deadline lies within an unconfirmed jump of the clock.
     fn add(&mut self, calls: Calls, batch: &mut Batch) {
         let Calls { records, call_ids, deadline, answers, trace } = calls;
         batch.traced.extend(trace);
@@ -292,8 +292,8 @@ impl Owner {
     }
 
     /// Proposes an oversized command as its own entry, ahead of any waiting calls. It is as large as many batches.
-    pub(super) fn propose_document(&mut self, import: DocumentCall) {
-        let DocumentCall { document, mut caller } = import;
+    pub(super) fn propose_document(&mut self, call: DocumentCall) {
+        let DocumentCall { document, mut caller } = call;
         let failure = match &self.state {
             _ if self.term.is_none() => Some(FailureReason::NoLeader),
             State::Frozen(_) => Some(FailureReason::SaleFrozen),
@@ -409,6 +409,7 @@ impl Owner {
         self.time.stamp(at_ms)
     }
 
+    /// Returns the confirmed jump of the clock for which the sale still needs a `SkipGap`.
     pub(super) fn gap(&self) -> Option<Gap> {
         let gap = self.context.clock.gap_after(self.time.last_ms())?;
         let State::Live { sale, .. } = &self.state else {
@@ -430,9 +431,7 @@ impl Owner {
     }
 
     pub(super) fn propose_internal(&mut self, command: Command<'_>) {
-        // Partner, channel and key 0 mark a command that the node itself issues.
-        let request =
-            Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(0), hash: 0, command };
+        let request = Request::internal(command);
         let mut batch = Batch { commands: 1, frees_seats: true, ..Batch::default() };
         if record::encode(&request, &mut batch.records).is_ok() {
             self.propose(batch);

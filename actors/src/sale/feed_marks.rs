@@ -1,5 +1,5 @@
-//! Remembers where a sale's order feed ended at earlier indices of its group's log. A partner's position therefore
-//! needs one index for each group, instead of a cursor for each event.
+//! Maps indices of a group's log to cursors in a sale's order feed. Each *mark* says where the feed ended at some
+//! earlier indices. A partner's position therefore needs one index for each group, instead of a cursor for each event.
 //!
 //! Marks are hints. A missing one makes a reader repeat entries, and never skip any.
 
@@ -45,19 +45,22 @@ impl FeedMarks {
         };
         self.earlier.push(Mark { from, until: index, end });
         if length(end) / THIN_EVERY != length(after) / THIN_EVERY {
-            // A mark goes only if its successor is close enough to the last one that stays.
-            let successors = Vec::from_iter(self.earlier.iter().skip(1).map(|it| length(it.end)));
-            let mut successors = successors.into_iter();
-            let mut next = 0;
-            self.earlier.retain(|mark| {
-                let at = length(mark.end);
-                let stays = successors.next().is_none_or(|it| it > next);
-                if stays {
-                    next = at + length(after).saturating_sub(at) / PRECISION;
-                }
-                stays
-            });
+            self.thin(length(after));
         }
+    }
+
+    /// Drops each mark whose successor is close enough to the last one that stays.
+    fn thin(&mut self, feed_length: u64) {
+        let mut successors = Vec::from_iter(self.earlier.iter().skip(1).map(|it| length(it.end))).into_iter();
+        let mut covered_up_to = 0;
+        self.earlier.retain(|mark| {
+            let at = length(mark.end);
+            let stays = successors.next().is_none_or(|successor| successor > covered_up_to);
+            if stays {
+                covered_up_to = at + feed_length.saturating_sub(at) / PRECISION;
+            }
+            stays
+        });
     }
 
     /// Returns cursors that enclose all changes in `after + 1..=through`, or `None` if there are none. An end of `None`

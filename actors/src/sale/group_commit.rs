@@ -1,4 +1,4 @@
-//! Lets the commands and reads of a crowd share Raft rounds, which cost much the same whatever they carry.
+//! Group commit: delays small batches so that many callers share one Raft round, whose cost hardly depends on its size.
 //!
 //! While calls overlap, a sale with a waiting room proposes once in each *window*. That helps only if more calls arrive
 //! meanwhile. Callers who just wait for their last answer leave the second half of a window empty, and the sale then
@@ -19,7 +19,8 @@ use super::owner::Owner;
 const WINDOW: Duration = Duration::from_millis(16);
 /// With a lower latency target, the wait itself would slow admission.
 const HOLD_TARGET_MIN_MS: u32 = 100;
-/// A batch with several callers adds this to the overlap, and any other subtracts one.
+/// A batch with several callers adds this to the `overlap` score, and any other subtracts one. Windows begin when the
+/// score reaches `OVERLAP_MIN`.
 const OVERLAP_STEP: u32 = 4;
 const OVERLAP_MIN: u32 = 8 * OVERLAP_STEP;
 /// A useful window earns one credit, and any other costs one. Windows end with the last credit.
@@ -44,6 +45,7 @@ pub(super) struct GroupCommit {
 struct Window {
     end: Instant,
     arrivals: u32,
+    /// The arrivals in its second half.
     late_arrivals: u32,
 }
 

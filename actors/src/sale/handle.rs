@@ -1,7 +1,7 @@
 //! The handle through which the rest of the node sends messages to a sale's actor.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 
 use onsale_cluster::group::{BarrierFailure, Group};
 use onsale_cluster::machine::MachineError;
@@ -50,8 +50,8 @@ pub(crate) struct Shared {
     pub watchers: AtomicUsize,
     pub leader_tasks: LeaderTasks,
     pub admission_rates: AdmissionRates,
-    pub references: std::sync::Mutex<super::references::Fingerprints>,
-    pub residence: std::sync::Mutex<super::residence::Residence>,
+    pub references: Mutex<super::references::Fingerprints>,
+    pub residence: Mutex<super::residence::Residence>,
     /// The number of proposals in flight with traced calls. While there are any, deliveries record their commit time.
     pub traced: Arc<AtomicUsize>,
     pub readers: super::group_commit::Readers,
@@ -110,20 +110,19 @@ impl SaleHandle {
     /// Proposes one command of any length. It is answered exactly once, with call ID 0.
     pub fn import(&self, document: log::Document, answers: Arc<dyn AnswerReceiver>, deadline: Instant) {
         let caller = Caller::new(answers, [0].into_iter().collect(), deadline);
-        let import = Message::Document(Box::new(DocumentCall { document, caller }));
-        let Err(error) = self.shared.mailbox.try_send(import) else {
+        let message = Message::Document(Box::new(DocumentCall { document, caller }));
+        let Err(error) = self.shared.mailbox.try_send(message) else {
             return;
         };
         let (reason, message) = match error {
             TrySendError::Full(message) => (FailureReason::Busy, message),
             TrySendError::Closed(message) => (FailureReason::NoLeader, message),
         };
-        if let Message::Document(mut import) = message {
-            import.caller.answer_failed(reason, 0);
+        if let Message::Document(mut call) = message {
+            call.caller.answer_failed(reason, 0);
         }
     }
 
-    /// Commands in the queue or waiting to be proposed.
     pub fn queued_commands(&self) -> usize {
         self.shared.queued.load(Ordering::Relaxed)
     }
@@ -145,7 +144,6 @@ impl SaleHandle {
         self.shared.mailbox.waiting()
     }
 
-    /// Returns the waiting room's admission rates.
     pub fn admission_rates(&self) -> &AdmissionRates {
         &self.shared.admission_rates
     }

@@ -1,7 +1,7 @@
-//! Records the payment accounts of the configuration file, ahead of the calls that can start payments.
+//! Records in a sale who holds the payment accounts of the configuration file, before any call can start a payment.
 //!
-//! A change to that file has no time, so its record applies only to the payments that follow it in the log. The payment
-//! worker would be too late for the first of them.
+//! A change to that file has no timestamp, so its record applies only to the payments that follow it in the log. The
+//! payment worker, which records account holders too, would be too late for the first of them.
 
 use onsale_domain::command::Service;
 use onsale_domain::money::ledger::Custodian;
@@ -10,7 +10,7 @@ use onsale_map::Term;
 use super::owner::Owner;
 use crate::payment_worker::unrecorded_holdings;
 
-/// A leader's term, and the number of the sale's records, which a reset lowers.
+/// The leader's term and the sale's number of holder records. The accounts are compared again when either changes.
 pub(super) type Comparison = (Term, usize);
 
 impl Owner {
@@ -24,7 +24,7 @@ impl Owner {
             return;
         }
         let mut holdings = unrecorded_holdings(self.id, sale, &**providers);
-        // A stored account has the time of its change. A first record without a fee can wait for a payment.
+        // Only accounts from the file have no `from_ms`. A first record without a fee can wait for a payment.
         holdings.retain(|it| {
             it.from_ms == 0 && (it.fee.is_some() || holders.holder(Custodian::Provider(it.provider)).is_some())
         });

@@ -35,7 +35,7 @@ impl StateImage {
         match self {
             StateImage::Live(image) => image.has_vault(),
             StateImage::Frozen(frozen) => frozen.checkpoint.has_vault(),
-            StateImage::Archived(archived) => archived.has_vault,
+            StateImage::Archived(archived) => archived.resident.has_vault,
         }
     }
 
@@ -96,7 +96,6 @@ pub(crate) struct Journal {
 const ENTRY_HEADER_LEN: usize = 12;
 /// No chunk grows beyond this, unless a single entry is longer.
 const CHUNK_BYTES: usize = 1 << 20;
-/// The smallest size limit of a journal.
 const LIMIT_MIN: usize = 64 << 10;
 /// The size limit for a large sale, unless an eighth of its checkpoint is more.
 const LIMIT_LARGE: usize = 4 << 20;
@@ -236,7 +235,7 @@ mod tests {
         let sweep = onsale_domain::command::Request {
             partner: onsale_core::ids::PartnerId(0),
             channel: onsale_core::ids::ChannelId(0),
-            key: onsale_core::ids::IdempotencyKey(0),
+            key: onsale_core::ids::IdempotencyKey::NONE,
             hash: 0,
             command: onsale_domain::command::Command::ExpireHolds,
         };

@@ -11,12 +11,10 @@ use onsale_domain::Sale;
 /// The maximum number of pass uses per sample. It is more than a sale serves in a second.
 const USED_MAX: usize = 1 << 16;
 
-/// The counters cover the time since the last sample, unless noted otherwise.
+/// Collects the next `LoadSample`, which documents the fields.
 #[derive(Default)]
 pub(super) struct LoadMeter {
-    /// The admission time of each visitor who first used their pass.
     used: Vec<u64>,
-    /// The number of passes used, and of tickets held with them, since this node became the leader.
     uses: u64,
     tickets: u64,
     holds: Latencies,

@@ -86,7 +86,6 @@ pub(crate) struct Creation {
     pub layout: Bytes,
 }
 
-/// A sale's part of its group's snapshot.
 pub(crate) struct SalePart {
     pub sale: SaleId,
     pub applied_index: u64,

@@ -16,6 +16,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::archive::ArchivedSale;
 use super::change_log::ChangeLog;
+use super::clock_offset::Activity;
 use super::feed_marks::FeedMarks;
 use super::group_commit::GroupCommit;
 use super::handle::Shared;
@@ -65,7 +66,7 @@ pub(crate) struct SaleContext {
     pub archive: crate::archive::ArchiveSlot,
     pub in_memory: super::InMemory,
     /// The sales that have been archived or loaded, or have come to this node or left it.
-    pub archivings: crate::archive::ChangedSales,
+    pub archive_changes: crate::archive::ChangedSales,
     /// The sales that have applied a log entry.
     pub applied: crate::archive::ChangedSales,
     pub background: Arc<crate::background::Background>,
@@ -98,7 +99,7 @@ pub(crate) struct Owner {
     pub(super) was_used: bool,
     /// How often the sale was considered for archiving.
     pub(super) archive_scans: u64,
-    /// The newest version of the log format (*log level*) whose commands may be proposed.
+    /// The highest log level whose commands may be proposed.
     pub(super) level: GroupLevel,
     pub(super) time: SaleTime,
     pub(super) next_proposal: u64,
@@ -129,7 +130,6 @@ pub(crate) struct Owner {
     pub(super) changes: Vec<Change>,
 }
 
-/// Calls that wait to be proposed.
 pub(super) struct Waiting {
     pub calls: Calls,
     /// When they arrived. Measured only for sales with a waiting room.
@@ -170,7 +170,7 @@ impl Owner {
         }
         match message {
             Message::Calls(calls) => self.enqueue(calls),
-            Message::Document(import) => self.propose_document(*import),
+            Message::Document(call) => self.propose_document(*call),
             Message::Deliver(delivery) => self.deliver(delivery),
             Message::Proved(proof) => self.on_barrier_result(proof.is_ok()),
             Message::Lead(term) => self.set_leader_term(term),
@@ -274,9 +274,7 @@ impl Owner {
         for message in unhandled {
             match message {
                 Message::Calls(calls) => self.fail_queued(calls, FailureReason::NoLeader),
-                Message::Document(mut import) => {
-                    import.caller.answer_failed(FailureReason::NoLeader, 0);
-                }
+                Message::Document(mut call) => call.caller.answer_failed(FailureReason::NoLeader, 0),
                 _ => {}
             }
         }
@@ -312,7 +310,7 @@ impl Owner {
         self.in_flight.time_out(now);
         self.fail_stalled(now);
         self.fail_overdue(now);
-        self.sync_clock_offset(false);
+        self.sync_clock_offset(Activity::Idle);
         self.expire_when_due();
     }
 
@@ -384,7 +382,6 @@ impl Owner {
         self.shared.wake_at_ms.store(wake_at_ms, Ordering::Release);
     }
 
-    /// Returns the sale's part of a group snapshot.
     pub(super) fn snapshot_part(&mut self) -> SalePart {
         let body = match &mut self.state {
             State::Live { sale, journal } => {
@@ -413,7 +410,7 @@ impl Owner {
     pub(super) fn digest(&self) -> u64 {
         match &self.state {
             State::Live { sale, .. } => sale.digest(),
-            State::Archived(archived) => archived.summary.digest,
+            State::Archived(archived) => archived.resident.summary.digest,
             State::Frozen(frozen) => {
                 let mut hasher = Xxh3::new();
                 hasher.update(b"frozen");
@@ -466,7 +463,7 @@ impl State {
         match self {
             State::Live { sale, .. } => sale.revision(),
             State::Frozen(frozen) => frozen.checkpoint.revision(),
-            State::Archived(archived) => archived.summary.revision,
+            State::Archived(archived) => archived.resident.summary.revision,
         }
     }
 
@@ -489,7 +486,7 @@ impl State {
     pub fn size(&self) -> Option<Size> {
         match self {
             State::Live { sale, .. } => Some(Size::of(&sale.counts())),
-            State::Archived(archived) => Some(Size::of(&archived.summary.counts)),
+            State::Archived(archived) => Some(Size::of(&archived.resident.summary.counts)),
             State::Frozen(_) => None,
         }
     }
@@ -499,7 +496,7 @@ impl State {
         match self {
             State::Live { sale, .. } => sale.now_ms(),
             State::Frozen(frozen) => frozen.checkpoint.now_ms(),
-            State::Archived(archived) => archived.summary.now_ms,
+            State::Archived(archived) => archived.resident.summary.now_ms,
         }
     }
 

@@ -107,7 +107,6 @@ impl SaleHandle {
         answer.await.map(downcast).map_err(|_| ReadFailure::Stopped)
     }
 
-    /// Returns a hold, or how it ended.
     pub async fn hold(&self, id: HoldId) -> Result<HoldLookup, ReadFailure> {
         self.read(move |sale| sale.look_up_hold(id)).await
     }
@@ -133,7 +132,7 @@ impl SaleHandle {
     /// Returns the revision after the entries delivered so far. It does not wake an archived sale.
     pub async fn revision(&self) -> Result<Revision, ReadFailure> {
         match self.settled_archive() {
-            Some(archived) => Ok(archived.summary.revision),
+            Some(archived) => Ok(archived.resident.summary.revision),
             None => self.inspect(|owner| owner.revision()).await,
         }
     }
@@ -178,7 +177,6 @@ impl SaleHandle {
         self.query_room(move |owner| owner.queue_positions(&visitors)).await
     }
 
-    /// The waiting room, if the sale has one.
     pub async fn room(&self) -> Result<Option<RoomReport>, ReadFailure> {
         self.query_room(|owner| owner.room_report()).await
     }
@@ -267,7 +265,7 @@ impl Owner {
     fn remarks(&self) -> Remarks {
         match &self.state {
             State::Live { sale, .. } => Remarks::new(sale),
-            State::Archived(archived) => archived.remarks.clone(),
+            State::Archived(archived) => archived.resident.remarks.clone(),
             State::Frozen(_) => Remarks::default(),
         }
     }
@@ -278,7 +276,7 @@ impl Owner {
         match &self.state {
             State::Live { sale, .. } => Some(SaleStats::new(sale, self.applied_index, self.now_ms())),
             State::Archived(archived) => {
-                let mut stats = archived.stats.clone();
+                let mut stats = archived.resident.stats.clone();
                 if let Some(room) = &mut stats.room {
                     room.applied_index = self.applied_index;
                 }
@@ -291,7 +289,7 @@ impl Owner {
     fn summary(&self) -> Summary {
         let base = match &self.state {
             State::Live { sale, .. } => Summary::new(sale, self.now_ms()),
-            State::Archived(archived) => archived.summary.clone(),
+            State::Archived(archived) => archived.resident.summary.clone(),
             State::Frozen(frozen) => Summary::from_frozen(&frozen.checkpoint, &frozen.freeze_state),
         };
         Summary {

@@ -1,5 +1,5 @@
-//! Publishes the fingerprints of the references that a sale's orders have. A search reads them without a message to the
-//! actor, and without loading an archived sale, which keeps four bytes for each reference.
+//! Publishes *fingerprints* (32-bit hashes) of the references by which partners name a sale's orders. A search reads
+//! them without a message to the actor, and without loading an archived sale.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, MutexGuard};
@@ -29,11 +29,13 @@ impl Fingerprints {
     pub(super) fn of(state: &State) -> Fingerprints {
         match state {
             State::Live { sale, .. } => Fingerprints::new(sale.extensions()),
-            State::Archived(archived) => archived.references.clone(),
+            State::Archived(archived) => archived.resident.references.clone(),
             State::Frozen(frozen) => {
                 let records = frozen.journal.iter().flat_map(|it| Records::new(&it.records));
-                let added =
-                    records.filter_map(|it| Some(fingerprint(record::split(it)?.0.partner, record::reference(it)?)));
+                let added = records.filter_map(|bytes| {
+                    let (header, _) = record::split(bytes)?;
+                    Some(fingerprint(header.partner, record::reference(bytes)?))
+                });
                 Fingerprints { added: added.collect(), ..Fingerprints::new(frozen.checkpoint.extensions()) }
             }
         }

@@ -36,7 +36,6 @@ const WAITS_MAX: u8 = 2;
 /// The parked calls. They count towards the sale's queue limit until they are answered.
 #[derive(Default)]
 pub(super) struct ParkedCalls {
-    /// Calls that wait for the running barrier.
     awaiting_barrier: VecDeque<Parked>,
     /// Calls that will be parked again or proposed. It is empty except during `on_barrier_result`.
     undecided: Vec<Parked>,
@@ -214,7 +213,7 @@ impl Owner {
             let after_proposal = if may_wait && last_freeing.is_some() {
                 last_freeing
             } else {
-                // Allow about 48 bytes for each encoded answer.
+                // An encoded rejection takes 48 bytes.
                 let mut packed = Vec::with_capacity(count * 48);
                 if may_refuse && self.refuse_all(&calls, Some(&mut packed)) {
                     self.leave_queue(count);

@@ -50,13 +50,15 @@ impl Owner {
         let delta = i64::from(residence.archived.is_some()) - i64::from(was_archived);
         self.context.metrics.observe_archived(delta);
         // Under the same lock, so that a reader who sees the new state also finds the change.
-        self.context.archivings.lock().record(self.id.0);
+        self.context.archive_changes.lock().record(self.id.0);
 
         let mut in_memory = self.context.in_memory.lock();
         let others = in_memory.remove(&self.id).unwrap_or(0) - usize::from(residence.is_in_memory);
         residence.is_in_memory = state.is_some_and(|it| !it.is_archived());
         let copies = others + usize::from(residence.is_in_memory);
-        in_memory.extend((copies > 0).then_some((self.id, copies)));
+        if copies > 0 {
+            in_memory.insert(self.id, copies);
+        }
     }
 }
 
@@ -68,6 +70,7 @@ impl SaleHandle {
 
     /// Reads the summary of an archived sale, unless it can still change with time.
     pub fn archived_summary<N: 'static, T>(&self, read: impl FnOnce(&N) -> T) -> Option<T> {
+        // Only a summary that never expires is still valid at this time.
         self.settled_archive()?.read_cached(u64::MAX - 1, |summary: &N| Some(read(summary)))
     }
 

@@ -95,7 +95,6 @@ impl Responder {
         self.put_with(|call_id, packed| put_outcome(call_id, at, outcome, packed));
     }
 
-    /// Like `put`, with the hold's price.
     pub(crate) fn put_priced(&mut self, log_index: u64, done: &Done, price: &Price) {
         self.put_with(|call_id, packed| put_priced(call_id, log_index, done, price, packed));
     }

@@ -1,4 +1,4 @@
-//! Copies from the directory which partners may sell, ahead of the next batch of calls.
+//! Proposes `SetSellers` before a batch of calls, if the directory of events has changed which partners may sell.
 //!
 //! The comparison precedes every batch, so it also covers new events, new leaders, moves and restores.
 
@@ -30,7 +30,7 @@ impl Owner {
         let (Some(source), State::Live { sale, .. }) = (self.context.sellers.get(), &self.state) else {
             return;
         };
-        if let Some(newer) = source(self.id, self.sellers.wanted.as_ref().map(|it| it.0)) {
+        if let Some(newer) = source(self.id, self.sellers.wanted.as_ref().map(|(stamp, _)| *stamp)) {
             self.sellers.wanted = Some(newer);
         }
         let current = match &self.sellers.proposed {

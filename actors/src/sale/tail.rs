@@ -3,7 +3,6 @@
 
 use std::sync::{Arc, Weak};
 
-use onsale_domain::command::CommandKind;
 use onsale_log::v1 as log;
 use onsale_map::level::Level;
 use prost::Message as _;
@@ -11,7 +10,7 @@ use prost::Message as _;
 use super::handle::SaleHandle;
 use super::message::{Delivery, DeliveryBody, SalePart};
 use super::owner::{Owner, State};
-use crate::codec::record::{Records, kind_number};
+use crate::codec::record::any_erases;
 
 /// The maximum size of the unsent tail.
 const BYTES_MAX: usize = 64 << 20;
@@ -97,11 +96,7 @@ impl Owner {
 }
 
 fn erases(delivery: &Delivery) -> bool {
-    let DeliveryBody::Commands { records, .. } = &delivery.body else {
-        return false;
-    };
-    let mut kinds = Records::new(records).filter_map(|it| CommandKind::from_number(kind_number(it)));
-    kinds.any(CommandKind::erases)
+    matches!(&delivery.body, DeliveryBody::Commands { records, .. } if any_erases(records))
 }
 
 impl Tail {

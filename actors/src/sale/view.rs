@@ -67,7 +67,6 @@ pub struct SaleStats {
     pub orphan_seats: u32,
     /// Seats held and sold by channel, sorted.
     pub channel_seats: Vec<(ChannelId, u32)>,
-    /// The counts of after-sale activity.
     pub after_sale: onsale_domain::sale::AfterSaleCounts,
     pub payments: PaymentCounts,
     /// `None`: the sale has no waiting room.

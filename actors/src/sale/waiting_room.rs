@@ -25,7 +25,6 @@ pub struct RoomView {
     pub open_at_ms: u64,
     pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
-    /// The numbers of visitors in each state.
     pub census: VisitorCounts,
     pub free: u32,
     pub held: u32,
@@ -94,7 +93,6 @@ pub(crate) struct RoomSample {
     pub recent_rate: u64,
     pub recently_admitted: u64,
     pub plan: Plan,
-    /// The sale's load since the previous sample.
     pub load: LoadSample,
 }
 

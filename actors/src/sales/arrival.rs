@@ -28,9 +28,7 @@ use crate::sale::{Creation, SalePart, apply_part};
 const CHANGES_KEPT: usize = 16_384;
 
 pub(super) struct IncomingMove {
-    /// The number of the move.
     pub number: u32,
-    /// The number of bytes received.
     pub received: u64,
     /// Whether the pieces contain personal data.
     pub has_vault: bool,

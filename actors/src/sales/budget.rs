@@ -79,7 +79,8 @@ impl Sales {
             let Some(sale) = self.actor(id).filter(|it| delivered(it) == seen.entries) else {
                 continue;
             };
-            sale.archive(starts_at_ms(id), true).await;
+            let is_urgent = true;
+            sale.archive(starts_at_ms(id), is_urgent).await;
             if sale.is_archived() {
                 total -= weight;
                 sweep.forget(id);

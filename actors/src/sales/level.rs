@@ -1,5 +1,4 @@
-//! A group's log level: the version of the commands and rules in its log. The state machine sets it, and the group's
-//! sales read it to decide what they may propose.
+//! A group's log level. The state machine sets it, and the group's sales read it to decide what they may propose.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};

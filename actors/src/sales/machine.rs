@@ -52,7 +52,7 @@ pub struct GroupSales {
     group: GroupId,
     handle: Arc<dyn Group>,
     sales: Arc<Sales>,
-    /// The version of the log's format (*log level*) as of the last delivered entry.
+    /// The log level as of the last delivered entry.
     level: GroupLevel,
     is_leader: AtomicBool,
     /// Whether a proposal to raise the level is in flight.
@@ -567,7 +567,7 @@ impl Machine for GroupSales {
         self.erased_index.load(Ordering::Acquire)
     }
 
-    fn behind(&self) -> u64 {
+    fn backlog(&self) -> u64 {
         let mut max = 0;
         self.sales.context.active.for_each(|sale| {
             if sale.group() == self.group {

@@ -1,7 +1,7 @@
 //! Encodes and decodes each sale's part of its group's snapshot.
 //!
-//! A *chapter* is a separately versioned section of a sale's state. A *frozen* sale has stopped after a panic, and is
-//! stored as its last checkpoint plus a journal of the commands since.
+//! A *frozen* sale has stopped after a panic, and is stored as its last checkpoint plus a journal of the commands
+//! since.
 
 use std::io;
 use std::sync::Arc;

@@ -28,7 +28,6 @@ pub struct Sweep<T> {
     states: BTreeMap<SaleId, (GroupId, T)>,
 }
 
-/// Returns the groups that this node leads.
 pub fn led_groups(cluster: &Cluster) -> BTreeSet<GroupId> {
     let (map, node) = (cluster.map(), Some(cluster.node_id()));
     map.groups.keys().copied().filter(|it| cluster.leader(*it) == node).collect()

@@ -118,7 +118,8 @@ impl Simulation {
             _ => Payer::Provider { provider: provider::name() },
         };
         let was_allowed = old_ticket.is_none_or(|at| self.can_give_up(at));
-        if self.apply_service(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(order.0), deal, payer } })
+        if self
+            .apply_service(Service::MakeDeal { params: MakeDeal { order, hold, buyer: BuyerId(order.0), deal, payer } })
         {
             self.expect_eq("whether the old ticket was released", true, was_allowed);
             self.track_order(order, old_ticket);

@@ -8,7 +8,7 @@ use onsale_api::requests::{
     SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
 use onsale_api::timestamp;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_proto::channel::v1::SeatMap;
 use serde::Deserialize;
 
@@ -135,7 +135,7 @@ pub fn run(data: &[u8]) {
         }),
         4 => check(read::<AddPartner>(&body), |partner| partner.check()),
         5 => check(read::<AddKey>(&body), |key| key.into_key().map(|_| ())),
-        6 => check(read::<Join>(&body), |join| join.into_node().map(drop)),
+        6 => check(read::<Join>(&body), |join| join.checked().map(drop)),
         7 => check(read::<Transfer>(&body), |_| Ok(())),
         8 => check(read::<SearchQuery>(&body), |query| {
             let search = query.into_search(&["held", "paid"])?;
@@ -161,7 +161,7 @@ pub fn run(data: &[u8]) {
             categories.iter().for_each(|category| assert_valid_name(&category.name));
             Ok(())
         }),
-        17 => check(read::<DecidePrices>(&body), |decision| decision.into_decision().map(drop)),
+        17 => check(read::<DecidePrices>(&body), |decision| decision.parse_id().map(drop)),
         18 => check(read::<Note>(&body), |note| {
             let text = note.into_text()?;
             assert!(!text.chars().any(|it| it.is_control() && it != '\n'));
@@ -213,13 +213,13 @@ pub fn run(data: &[u8]) {
         36 => check(read::<requests::Collected>(&body), |_| Ok(())),
         37 => check(read::<requests::CatalogueQuery>(&body), |request| request.into_request().map(drop)),
         38 => check(read(&body), |listing| {
-            for medium in &requests::listing(1, listing, None)?.media {
+            for medium in &requests::listing(SaleId(1), listing, None)?.media {
                 assert!(medium.url.to_lowercase().starts_with("http"));
             }
             Ok(())
         }),
         39 => check(read::<requests::CounterHold>(&body), |request| {
-            assert!(request.into_request(1, key)?.lines.len() <= 100);
+            assert!(request.into_request(SaleId(1), key)?.lines.len() <= 100);
             Ok(())
         }),
         40 => check(read::<requests::CounterOrder>(&body), |request| request.into_domain().map(drop)),

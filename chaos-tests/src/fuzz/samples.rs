@@ -310,7 +310,7 @@ pub fn commands(visit: &mut dyn FnMut(Request<'_>)) {
         visit(Request {
             partner: PartnerId(1),
             channel: ChannelId(1),
-            key: if needs_key { key(number) } else { IdempotencyKey(0) },
+            key: if needs_key { key(number) } else { IdempotencyKey::NONE },
             hash: number,
             command,
         });

@@ -139,10 +139,10 @@ impl Simulation {
             let answer = match due {
                 // `Ask` is a status query. With `is_over`, it also tells the provider to close the payment. A direct
                 // debit in progress is reported as pending instead.
-                PaymentTask::Ask { .. } if self.debits.contains_key(&order) => {
+                PaymentTask::Poll { .. } if self.debits.contains_key(&order) => {
                     vec![super::slow::pending(order)]
                 }
-                PaymentTask::Ask { is_over, .. } => {
+                PaymentTask::Poll { is_over, .. } => {
                     self.closed.extend(is_over.then_some((order, provider)));
                     self.status(order, provider)
                 }

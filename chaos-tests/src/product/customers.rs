@@ -80,7 +80,7 @@ pub(super) fn check(actors: &Actors) -> Option<String> {
             let request = Request {
                 partner: PartnerId(0),
                 channel: ChannelId(0),
-                key: IdempotencyKey(0),
+                key: IdempotencyKey::NONE,
                 hash: 0,
                 command: command.into(),
             };

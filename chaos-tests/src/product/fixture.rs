@@ -41,7 +41,7 @@ const ADD_ONS: u32 = 20;
 const ADULT_EUROS: [i64; 3] = [20, 30, 45];
 
 pub fn organiser() -> SaleId {
-    SaleId::of_organiser(ORGANISER, 0)
+    SaleId::of_organiser(ORGANISER)
 }
 
 pub fn events() -> impl Iterator<Item = SaleId> {

@@ -74,7 +74,7 @@ fn spend(d: &Draw<'_>) -> Option<()> {
         Payer::Partner { reference: reference(), most: 100_000 }
     };
     let ask = MakeDeal { order, hold, buyer: BuyerId(hold.0), deal: Deal::Voucher { key }, payer };
-    d.send(Service::MakeDeal { ask })?;
+    d.send(Service::MakeDeal { params: ask })?;
     // Some buyers never pay the rest.
     let due = fixture::cost(d.sale, seats)? - amount;
     (is_online && due > 0 && !d.one_in(4)).then_some(())?;

@@ -236,8 +236,8 @@ impl Machine for MonitoredMachine {
         self.machine.inventory(incoming).await
     }
 
-    fn behind(&self) -> u64 {
-        self.machine.behind()
+    fn backlog(&self) -> u64 {
+        self.machine.backlog()
     }
 
     async fn prepare_transfer(&self) {

@@ -67,7 +67,7 @@ impl NodeProcess {
             net: Arc::new(net()),
             wall: Arc::new(SimWallClock(computer.clone())),
             halt: Arc::new(SimHalt { computer: computer.clone(), trace: trace.clone() }),
-            lanes: Arc::new(TaskLanes),
+            workers: Arc::new(TaskLanes),
             scope: Arc::new(SeededScope::new(seed)),
             seed,
         };

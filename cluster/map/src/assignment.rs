@@ -16,7 +16,6 @@ const INDEX_BITS: u32 = 42;
 /// The limit on moves of one sale. It keeps the log index below 2^53, which JSON represents exactly.
 pub const MOVES_MAX: u32 = (1 << (53 - INDEX_BITS)) - 1;
 
-/// The assignment of a sale to a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Assignment {
     pub group: GroupId,

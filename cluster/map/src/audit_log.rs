@@ -114,7 +114,6 @@ impl RootAuditLog {
         [&map[..], &snapshot.encode_to_vec()].concat().into()
     }
 
-    /// Decodes the audit log from the root group's snapshot.
     pub fn decode(snapshot: Bytes) -> Result<RootAuditLog, prost::DecodeError> {
         let AuditSnapshot { records, secret } = AuditSnapshot::decode(snapshot)?;
         Ok(RootAuditLog::from_records(secret.as_ref().try_into().ok(), records))

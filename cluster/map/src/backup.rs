@@ -1,4 +1,4 @@
-//! The backup that an operator has set up through the API, and whether real sales still wait for a backup. The proposing
+//! The backup that an operator has set up through the API, and whether sales may open without one. The proposing
 //! node tests the destination and encrypts its secrets.
 
 use onsale_log::v1::{PutBackup, SalesClearance};
@@ -27,7 +27,7 @@ impl Map {
         self.log_level() < level::PROTECTED_BACKUPS || self.sales_clearance != SalesClearance::Unspecified
     }
 
-    /// The first reason stays.
+    /// Records why real sales may open. Only the first reason is kept.
     pub(super) fn clear_sales(&mut self, clearance: i32) -> Result<(), MapRejection> {
         let clearance = SalesClearance::try_from(clearance).map_err(|_| MapRejection::BadValue)?;
         if self.sales_clearance == SalesClearance::Unspecified {

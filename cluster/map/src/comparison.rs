@@ -1,4 +1,5 @@
-//! The state of each payment account's comparison with its provider. `admin::money::comparison` advances it.
+//! How far each payment account's records have been compared with its provider's. The comparison (`money::comparison`)
+//! runs daily, and after every *rewind*: a restore or a takeover that may have lost payments.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ impl Map {
         comparison.is_none_or(|it| it.compared_until_ms < rewound_at_ms).then_some(rewound_at_ms)
     }
 
-    /// Only one of two concurrent changes is accepted. The account may be one of a node's configuration file.
+    /// Only one of two concurrent changes is accepted. The account may exist only in a node's configuration.
     pub(super) fn put_comparison(&mut self, put: &ProviderComparison) -> Result<(), MapRejection> {
         let stored = self.comparisons.get(&put.account);
         if stored.is_some_and(|it| **it == *put) {

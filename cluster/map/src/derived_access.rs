@@ -1,8 +1,8 @@
-//! Ends keys and links together with the access that they were derived from, their *source*.
+//! Revokes or shortens API keys and password links when their creator, the *source*, loses the access to create them.
 //!
-//! This runs within every change to a key and after a restore, so nothing derived exists that its source could not
-//! create now. Expiry needs no clock, because nothing derived lasts longer than its source. A key's source is always a
-//! team member, however many keys lie between them. Entries of older log levels name no source, and never change here.
+//! This runs with every change to a key and after a restore. It needs no clock, because nothing outlasts its source. A
+//! key's source is always a team member, even if the key was created with another key. Entries of older log levels name
+//! no source, and never change here.
 
 use onsale_log::v1::{Access, Role};
 
@@ -12,16 +12,15 @@ fn roles(access: &Access) -> impl Iterator<Item = Role> {
     access.more_roles().chain([access.role()])
 }
 
-/// Returns whether `source` has a role that can give the access of `key`.
-fn can_give(source: &ApiKey, key: &ApiKey) -> bool {
-    let has = |role| source.access.iter().flat_map(roles).any(|it| it == role);
+fn can_grant(source: &ApiKey, key: &ApiKey) -> bool {
+    let source_has = |role| source.access.iter().flat_map(roles).any(|it| it == role);
     let is_staff = |role| matches!(role, Role::Organiser | Role::BoxOffice | Role::Scanner);
     let is_agent = key.access.as_ref().is_some_and(|it| it.is_agent);
     let is_for_staff = (key.partner == 0 || is_agent) && key.access.iter().flat_map(roles).all(is_staff);
-    source.operator || has(Role::Operator) || (has(Role::Organiser) && is_for_staff)
+    source.operator || source_has(Role::Operator) || (source_has(Role::Organiser) && is_for_staff)
 }
 
-fn end_ms(key: &ApiKey) -> u64 {
+fn expiry_ms(key: &ApiKey) -> u64 {
     let until_ms = key.access.as_ref().map(|access| access.until_ms);
     until_ms.filter(|it| *it != 0).unwrap_or(u64::MAX)
 }
@@ -29,40 +28,40 @@ fn end_ms(key: &ApiKey) -> u64 {
 impl Map {
     pub(super) fn end_derived_access(&mut self) {
         // Keys go first, because a key can be the source of a link.
-        for (id, limit_ms) in self.limits(|access| &access.source) {
+        for (id, limit_ms) in self.source_limits(|access| &access.source) {
             match (limit_ms, self.keys.get_mut(&id)) {
                 (Some(limit_ms), Some(key)) => shorten(key, limit_ms),
                 _ => drop(self.keys.remove(&id)),
             }
         }
         self.end_webhooks();
-        for (id, limit_ms) in self.limits(|access| &access.link_source) {
+        for (id, limit_ms) in self.source_limits(|access| &access.link_source) {
             if let Some(member) = self.keys.get_mut(&id)
-                && limit_ms.is_none_or(|limit_ms| limit_ms < end_ms(member))
+                && limit_ms.is_none_or(|limit_ms| limit_ms < expiry_ms(member))
                 && let Some(access) = &mut member.access
             {
-                // The link's signature covers its source.
+                // This invalidates the link, whose signature covers its source.
                 access.link_source.clear();
-                // An open invitation expires, or it could still be accepted by email or single sign-on.
+                // Expire an open invitation (0 means none), or it could still be accepted by email or single sign-on.
                 access.invited_until_ms = access.invited_until_ms.min(1);
             }
         }
     }
 
-    /// Lists the keys that name a source, each with the time until which that source can give its access, if at all.
-    fn limits(&self, source_of: fn(&Access) -> &String) -> Vec<(String, Option<u64>)> {
+    /// Returns the ID of each key that has a source, with that source's expiry, or `None` if it cannot grant the key.
+    fn source_limits(&self, source_of: fn(&Access) -> &String) -> Vec<(String, Option<u64>)> {
         let limit = |key: &ApiKey| {
             let id = key.access.as_ref().map(source_of);
             let source = self.keys.get(id.filter(|id| !id.is_empty())?);
-            let source = source.filter(|source| can_give(source, key));
-            Some((key.key_id.clone(), source.map(end_ms)))
+            let source = source.filter(|source| can_grant(source, key));
+            Some((key.key_id.clone(), source.map(expiry_ms)))
         };
         self.keys.values().filter_map(limit).collect()
     }
 }
 
 fn shorten(key: &mut ApiKey, limit_ms: u64) {
-    let is_longer = end_ms(key) > limit_ms;
+    let is_longer = expiry_ms(key) > limit_ms;
     let Some(access) = &mut key.access else {
         return;
     };

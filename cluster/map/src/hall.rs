@@ -1,6 +1,5 @@
-//! Stores reusable seating plans (halls) in the cluster map, the metadata that every node replicates. The proposing
-//! node validates and compresses a hall; this module enforces versions and quotas. It serves only logs and clusters
-//! below log level 4, from which on the organiser's actor owns the halls.
+//! Reusable seating plans (halls) in the cluster map, with their versions and quotas. The proposing node validates and
+//! compresses a hall. This serves only log levels below 4, from which on the organiser's actor owns the halls.
 //!
 //! Halls are large, so copies of the map share them. The digest by which replicas compare their maps uses a cached
 //! checksum of each.
@@ -30,7 +29,7 @@ impl fmt::Debug for Halls {
     }
 }
 
-// Every replica must apply the same limits, so changing one needs a new version of the replicated log's rules.
+// Every replica must apply the same limits, so changing one needs a new log level.
 impl Halls {
     pub const HALL_BYTES_MAX: usize = 3 << 20;
     pub(crate) const ORGANISER_BYTES_MAX: usize = 16 << 20;

@@ -8,7 +8,6 @@ pub type NodeId = u64;
 /// A Raft group. 0 is the root group.
 pub type GroupId = u32;
 
-/// A Raft term.
 pub type Term = u64;
 
 /// The group that replicates the cluster map.

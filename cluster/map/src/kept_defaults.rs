@@ -26,7 +26,7 @@ impl Map {
         self.log_level() < level::KEPT_DEFAULTS || self.kept_defaults.contains(&default)
     }
 
-    /// A new cluster goes straight from the first level to the highest, while old data passes through a served one.
+    /// Recognises an upgrade by its starting level, since a new cluster goes straight from the first to the highest.
     pub(super) fn keep_defaults_if_upgraded(&mut self, raised: Level) {
         if (level::FIRST + 1..level::KEPT_DEFAULTS).contains(&self.log_level()) && raised >= level::KEPT_DEFAULTS {
             self.kept_defaults.extend(KEPT);

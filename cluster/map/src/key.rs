@@ -34,7 +34,6 @@ impl fmt::Debug for ApiKey {
 }
 
 impl ApiKey {
-    /// Returns the change that stores this key.
     pub fn to_proto(&self) -> pb::PutKey {
         let ApiKey { key_id, partner, salt, hash, operator, access } = self;
         pb::PutKey {

@@ -60,7 +60,6 @@ pub const fn first_release(level: Level) -> &'static str {
     }
 }
 
-/// The error for a level that only newer versions support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "log level {level} is not supported by this version (the highest is {HIGHEST}): start \

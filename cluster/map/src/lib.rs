@@ -95,7 +95,6 @@ pub struct Map {
     pub fencing: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
     pub sales: BTreeMap<u64, SaleEntry>,
-    /// The organisers' actors, by ID.
     pub organisers: BTreeMap<u64, SaleEntry>,
     /// The group assignments of sales that have started a move between groups.
     pub assignments: BTreeMap<u64, Assignment>,
@@ -110,7 +109,6 @@ pub struct Map {
     pub invitations: BTreeMap<String, Invitation>,
     /// Manual overrides, by circuit breaker. The empty name is the override that sheds partners' calls.
     pub overrides: BTreeMap<String, PutBrake>,
-    /// Feature flags, by name.
     pub feature_flags: BTreeMap<String, PutRelease>,
     /// The catalogue's entries, by sale.
     pub listings: BTreeMap<u64, Listing>,
@@ -125,7 +123,6 @@ pub struct Map {
     pub profiles: BTreeMap<String, Profile>,
     /// By organiser.
     pub identity_providers: BTreeMap<String, PutIdentityProvider>,
-    /// The organisers whose members must have a second factor.
     pub second_factor_teams: BTreeSet<String>,
     /// Sessions that were signed out, and sign-in emails that were used.
     pub revoked_tokens: RevokedTokens,
@@ -142,9 +139,7 @@ pub struct Map {
     pub platform_ibans: BTreeSet<String>,
     /// The emails about changes to where money or email goes, by ID.
     pub owner_emails: BTreeMap<u64, Arc<pb::OwnerEmails>>,
-    /// The partners' own webhooks, by ID.
     pub webhooks: BTreeMap<String, Arc<pb::PartnerWebhook>>,
-    /// The latest rehearsals, by sale.
     pub rehearsals: BTreeMap<u64, Arc<pb::PutRehearsal>>,
     pub keyring: Option<pb::Keyring>,
     pub backup: Option<pb::PutBackup>,

@@ -15,7 +15,7 @@ pub struct Listing(pub Arc<pb::PutListing>);
 impl Eq for Listing {}
 
 impl Listing {
-    /// Returns whether opening the sale is to publish the event.
+    /// Returns whether the event is a draft that is published when its sale opens.
     pub fn awaits_opening(&self) -> bool {
         self.0.is_draft && self.0.draft_access() == pb::DraftAccess::UntilOpening
     }

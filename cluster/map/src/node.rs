@@ -27,7 +27,6 @@ pub struct NodeEntry {
 }
 
 impl NodeEntry {
-    /// Returns the change that stores this entry.
     pub fn to_proto(&self) -> pb::PutNode {
         let NodeEntry { id, peer_address, partner_address, http_address, state } = self;
         pb::PutNode {
@@ -66,7 +65,6 @@ impl NodeEntry {
 }
 
 impl Map {
-    /// Returns the groups that have a replica on `node`.
     pub fn groups_on(&self, node: NodeId) -> impl Iterator<Item = u32> + '_ {
         self.groups.iter().filter(move |(_, placement)| placement.replicas.contains(&node)).map(|(group, _)| *group)
     }

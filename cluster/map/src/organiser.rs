@@ -1,5 +1,5 @@
 //! The directory of organiser actors. They are reserved, opened and moved by the same changes as events, but are listed
-//! apart, so that nothing mistakes one for an event. An *actor* is either.
+//! separately, so that nothing mistakes one for an event. Here, *actor* means an event or an organiser.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -56,6 +56,7 @@ impl Map {
         self.organisers.values().any(|it| it.organiser == organiser)
     }
 
+    /// Deletes the cash sessions and halls that an organiser's actor has taken over from the map.
     pub(super) fn drop_migrated(&mut self, organiser: &str) -> Result<(), MapRejection> {
         if !self.has_actor_for(organiser) {
             return Err(MapRejection::BadValue);

@@ -33,7 +33,6 @@ impl Map {
     }
 }
 
-/// Describes a change for its audit record.
 pub(super) fn audit_subject(put: &PutBrake) -> String {
     let seconds = put.until_ms.saturating_sub(put.set_at_ms) / 1_000;
     // An empty breaker name means load shedding, and an end time of 0 lifts the override.

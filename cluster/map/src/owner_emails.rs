@@ -1,4 +1,8 @@
-//! The outbox of the emails about changes to where money or email goes. The root group's leader sends them.
+//! The outbox of the security emails that report a change to where money or email goes. The root group's leader sends
+//! them.
+//!
+//! Emails are *prepared* before the change, so that no crash can separate the two, and are then confirmed or cancelled.
+//! A change to a series shares one entry among its events: `undecided` counts them, and is 0 once one is confirmed.
 
 use std::sync::Arc;
 
@@ -27,7 +31,7 @@ impl Map {
         match (step, stored.undecided) {
             (Step::Update(emails), _) => stored.clone_from(emails),
             (Step::Remove(_), _) | (Step::Cancel(_), 1) => drop(self.owner_emails.remove(&id)),
-            // Another date of the series has confirmed them.
+            // Another event of the series has confirmed them.
             (_, 0) => {}
             (Step::Prepare(_), count) => stored.undecided = count.saturating_add(1),
             (Step::Cancel(_), count) => stored.undecided = count - 1,
@@ -37,14 +41,14 @@ impl Map {
     }
 
     fn add_owner_emails(&mut self, emails: &OwnerEmails) -> Result<(), MapRejection> {
-        let (mut own, mut all) = (0, 0);
+        let (mut organiser_bytes, mut total_bytes) = (0, 0);
         for entry in self.owner_emails.values().map(|it| &**it).chain([emails]) {
-            all += entry.encoded_len();
+            total_bytes += entry.encoded_len();
             if entry.organiser == emails.organiser {
-                own += entry.encoded_len();
+                organiser_bytes += entry.encoded_len();
             }
         }
-        if own > ORGANISER_BYTES_MAX || all > BYTES_MAX {
+        if organiser_bytes > ORGANISER_BYTES_MAX || total_bytes > BYTES_MAX {
             return Err(MapRejection::TooLarge);
         }
         self.owner_emails.insert(emails.id, Arc::new(emails.clone()));

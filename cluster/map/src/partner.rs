@@ -12,7 +12,6 @@ pub struct Partner {
 }
 
 impl Partner {
-    /// Returns the change that stores this partner.
     pub fn to_proto(&self) -> pb::PutPartner {
         let Partner { id, name, channel } = self;
         pb::PutPartner { partner_id: *id, name: name.clone(), channel: (*channel).into() }

@@ -29,7 +29,6 @@ impl fmt::Debug for PassKey {
 }
 
 impl PassKey {
-    /// Returns the change that stores this key.
     pub fn to_proto(&self) -> pb::PutPassKey {
         let PassKey { key_id, secret, public, made_at_ms } = self;
         pb::PutPassKey {

@@ -4,9 +4,9 @@ use bytes::Bytes;
 use onsale_log::v1::PutUpload;
 use sha2::{Digest as _, Sha256};
 
-/// Returns the ID of an organiser's picture.
 pub fn id_of(organiser: &str, content: &[u8]) -> String {
     let hash = Sha256::new().chain_update(Sha256::digest(organiser)).chain_update(content).finalize();
+    // The ID is the first 128 bits of the hash.
     let id = hash[..16].iter().fold(0, |id: u128, byte| id << 8 | u128::from(*byte));
     format!("{id:032x}")
 }
@@ -25,7 +25,6 @@ pub fn is_file(upload: &PutUpload) -> bool {
     upload.file_bytes > 0
 }
 
-/// Returns the picture's size in bytes.
 pub fn size(upload: &PutUpload) -> usize {
     upload.content.len().max(upload.file_bytes as usize)
 }

@@ -1,6 +1,6 @@
 //! The record of the last restore, recovery or forced takeover: its kind, its progress and its report.
 //!
-//! `admin::operations::recovery` takes the steps. They are recorded here, so that any node can continue them.
+//! `platform::recovery` takes the steps. They are recorded here, so that any node can continue them.
 
 use std::sync::Arc;
 
@@ -22,27 +22,27 @@ impl Map {
         self.recovery.as_ref().is_some_and(|it| it.step() != RecoveryStep::Done)
     }
 
-    /// Records a new loss of history. An unfinished recovery becomes a part of it, and a copy stays a copy.
+    /// Records a new loss of history. An unfinished recovery becomes a part of it, and a test copy stays one.
     pub fn begin_recovery(&mut self, mut next: Recovery) {
         next.revision = 1;
-        if let Some(last) = self.recovery.as_deref() {
-            next.revision = last.revision.saturating_add(1);
-            if last.step() != RecoveryStep::Done {
-                next.complete_until_ms = next.complete_until_ms.min(last.complete_until_ms);
+        if let Some(previous) = self.recovery.as_deref() {
+            next.revision = previous.revision.saturating_add(1);
+            if previous.step() != RecoveryStep::Done {
+                next.complete_until_ms = next.complete_until_ms.min(previous.complete_until_ms);
             }
-            if last.step() == RecoveryStep::Reinstating {
+            if previous.step() == RecoveryStep::Reinstating {
                 let text = "an earlier takeover had not been compared with its backup. Orders that only that backup \
                     has are missing: reinstate them from a copy of it";
                 add_recovery_notes(&mut next, [RecoveryNote { sale_id: 0, text: text.into(), needs_action: true }]);
             }
-            if !last.is_acknowledged {
-                add_recovery_notes(&mut next, last.notes.iter().filter(|it| it.needs_action).cloned());
+            if !previous.is_acknowledged {
+                add_recovery_notes(&mut next, previous.notes.iter().filter(|it| it.needs_action).cloned());
             }
         }
         if self.is_copy() {
             next.set_kind(RecoveryKind::Copy);
         }
-        // A copy replaces nothing, and must not ask the providers.
+        // A test copy replaces no cluster, and must not contact payment providers.
         if next.kind() == RecoveryKind::Copy {
             next.set_step(RecoveryStep::Done);
         }
@@ -75,10 +75,10 @@ pub fn add_recovery_notes(recovery: &mut Recovery, notes: impl IntoIterator<Item
         }
         if recovery.notes.len() >= NOTES_MAX {
             recovery.omitted_notes = recovery.omitted_notes.saturating_add(1);
-            let Some(place) = recovery.notes.iter().rposition(|it| note.needs_action && !it.needs_action) else {
+            let Some(position) = recovery.notes.iter().rposition(|it| note.needs_action && !it.needs_action) else {
                 continue;
             };
-            recovery.notes.remove(place);
+            recovery.notes.remove(position);
         }
         recovery.notes.push(note);
     }

@@ -1,4 +1,5 @@
-//! The results of the latest rehearsals. The map does not interpret them.
+//! The result of each event's latest *rehearsal*: a dry run of its sale, which moves no money and holds no seat. The
+//! map only stores the results, and drops the oldest when it is full.
 
 use std::sync::Arc;
 

@@ -37,7 +37,6 @@ impl TokenScope {
     }
 }
 
-/// The revoked tokens of one scope.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenList {
     /// All earlier tokens are revoked.

@@ -50,7 +50,6 @@ impl Map {
     pub fn rewind(&mut self, later: &Map, adopted: &BTreeMap<u64, GroupId>) -> RewindReport {
         let mut report = RewindReport::default();
         self.adopt(later, adopted);
-        // The log level is the version of the replicated log's rules. A restore never lowers it.
         if self.log_level() < later.log_level() {
             // Older levels never close a sale by themselves, and raising the level must not change that.
             if self.log_level() < level::SCHEDULES && later.log_level() >= level::OPEN_ENDED_EVENTS {
@@ -58,7 +57,7 @@ impl Map {
             }
             report.note_kept("log level", [later.raised_to]);
         }
-        // Anything that is kept needs the log level at which it was written.
+        // A restore never lowers the log level. Anything that is kept needs the level at which it was written.
         self.raised_to = self.raised_to.max(later.raised_to);
         let has_user_roles = self.log_level() >= level::SCHEDULES;
         let used_uploads = BTreeSet::from_iter(self.uploads_in_use().into_iter().map(String::from));
@@ -132,7 +131,7 @@ impl Map {
         kept_defaults.clone_from(&later.kept_defaults);
         (*saved_recovery_file, *sales_clearance) = (later.saved_recovery_file, later.sales_clearance);
         removed_nodes.clone_from(&later.removed_nodes);
-        // Orders that are reinstated later were derived with it.
+        // The IDs of orders that are reinstated later were derived with it.
         reference_salt.clone_from(&later.reference_salt);
         let mut kept = super::Sellers::clone(&later.sellers);
         // An event that was deleted later comes back with its invitations, and as restricted as it was.

@@ -27,7 +27,6 @@ pub struct SaleEntry {
 }
 
 impl SaleEntry {
-    /// Returns the change that reserves this sale.
     pub fn to_reserve_change(&self) -> pb::ReserveSale {
         let SaleEntry { sale_id, group, name, venue, organiser, starts_at_ms, test_mode, state: _, details } = self;
         pb::ReserveSale {
@@ -42,7 +41,6 @@ impl SaleEntry {
         }
     }
 
-    /// Returns the change that stores this entry's description.
     pub fn to_describe_change(&self) -> pb::DescribeSale {
         pb::DescribeSale {
             sale_id: self.sale_id,
@@ -54,7 +52,7 @@ impl SaleEntry {
         }
     }
 
-    /// Returns the organiser to which the money of a given log time belongs.
+    /// Returns the organiser that owned the event at a log time, and so owns the money taken then.
     pub fn organiser_at(&self, at_ms: u64) -> &str {
         let period = self.details.past.iter().find(|it| at_ms < it.until_ms);
         period.map_or(&self.organiser, |it| &it.organiser)
@@ -157,6 +155,7 @@ impl Map {
             sale.details.zone.clone_from(&details.zone);
         }
         sale.details.file_zone.clone_from(&details.file_zone);
+        // Once the sale has a versioned schedule, only `schedule_sale` changes the date and place.
         if sale.details.version == 0 {
             sale.set_date_and_place(venue, *starts_at_ms, details);
         }

@@ -1,5 +1,6 @@
-//! Who may sell which events: organisers' agents, invitations and exclusions. Like credentials, every node needs them
-//! to answer a call. Commissions and allotments belong to each event.
+//! Which partners may sell which events. An `Agent` records an organiser's relationship with one partner: whether it
+//! created or has excluded the partner, and its invitations (`grants`) to events and series. Every node needs these to
+//! authorise a call. Commissions and allotments belong to each event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use onsale_log::v1::{Agent, AgentGrant, ChangeSellers};
 use super::{Map, MapRejection, Partner, SaleEntry};
 use crate::level;
 
-/// The most partners about which one organiser decides, and the most invitations of each.
+/// The limits on agents for each organiser, and on invitations for each agent.
 const AGENTS_MAX: usize = 500;
 const GRANTS_MAX: usize = 2_000;
 
@@ -59,7 +60,7 @@ impl Sellers {
         self.owner(partner).is_none_or(|it| it == organiser)
     }
 
-    /// Takes back the `earlier` invitations that ended with an event or a series, for a restore that undoes its deletion.
+    /// Restores the `earlier` invitations to events and series that were deleted after the restore point.
     pub(super) fn restore_grants(&mut self, earlier: &Sellers, later: &Map) {
         let series = BTreeSet::from_iter(later.series.values().map(|it| it.series_id));
         let exists = |it: &AgentGrant| later.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id);
@@ -178,12 +179,11 @@ pub(super) fn set_member<T: Ord>(set: &mut BTreeSet<T>, value: T, is_member: boo
     }
 }
 
-/// Returns the subject of a change's audit record.
 pub(super) fn describe(change: &ChangeSellers) -> Option<String> {
-    let what: &str = match change.action.as_ref()? {
+    let description: &str = match change.action.as_ref()? {
         Action::Restrict(it) => {
-            let who = if it.is_restricted { "invited" } else { "all" };
-            return Some(format!("{who} partners admitted"));
+            let admitted = if it.is_restricted { "invited" } else { "all" };
+            return Some(format!("{admitted} partners admitted"));
         }
         Action::Grant(it) => {
             let verb = if it.is_withdrawn { "withdrawn from" } else { "invited to" };
@@ -197,7 +197,7 @@ pub(super) fn describe(change: &ChangeSellers) -> Option<String> {
         Action::RunsShop(true) => "runs the shop",
         Action::RunsShop(false) => "no longer runs the shop",
     };
-    Some(format!("partner {} {what}", change.partner_id))
+    Some(format!("partner {} {description}", change.partner_id))
 }
 
 #[cfg(test)]

@@ -45,7 +45,6 @@ pub struct Fencing {
     pub expelled: Vec<ExpelledDir>,
 }
 
-/// A data directory that a forced takeover has expelled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpelledDir {
     pub node: NodeId,
@@ -56,7 +55,7 @@ pub struct ExpelledDir {
 }
 
 impl NodeDescription {
-    /// The first version of the replicated log's rules that supports node descriptions and standbys.
+    /// The first log level that supports node descriptions and standbys.
     pub const LEVEL: Level = level::SITES;
 
     pub fn to_proto(&self, node_id: NodeId) -> pb::DescribeNode {

@@ -27,7 +27,7 @@ struct Stored {
     checksum: u64,
 }
 
-// Every replica must apply the same limits, so changing one needs a new version of the replicated log's rules.
+// Every replica must apply the same limits, so changing one needs a new log level.
 const OPEN_MAX: usize = 200;
 const STEPS_MAX: usize = 100;
 const CHANGE_BYTES_MAX: usize = 4 << 10;

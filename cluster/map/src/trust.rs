@@ -4,7 +4,6 @@ use onsale_log::v1 as pb;
 
 use super::{Map, MapRejection};
 
-/// A partner's key for an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TrustedKey {
     /// Ed25519.

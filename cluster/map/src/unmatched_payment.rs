@@ -10,7 +10,6 @@ pub(crate) const UNMATCHED_PAYMENTS_MAX: usize = 10_000;
 /// The maximum length of a provider name or charge ID, in bytes.
 const NAME_MAX: usize = 255;
 
-/// Identifies an unmatched payment.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct UnmatchedId {
     pub sale_id: u64,

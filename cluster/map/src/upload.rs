@@ -18,31 +18,29 @@ use super::{Map, MapRejection};
 use crate::level;
 use crate::pictures::{is_file, is_id};
 
-/// All uploads of the cluster, by ID.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Uploads {
     entries: Arc<BTreeMap<Arc<str>, Stored>>,
     pub(super) settings: Option<UploadSettings>,
     /// By series.
     pub(super) pins: BTreeMap<u64, PinUploads>,
-    reader: Local<FileReader>,
+    reader: NodeLocal<FileReader>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
 struct Stored {
     upload: Arc<PutUpload>,
     checksum: u64,
-    /// The upload with its picture, once a caller of the released API has asked for it.
-    loaded: Local<OnceLock<Arc<PutUpload>>>,
+    /// The upload with its picture, once `Map::upload` or `Uploads::iter` has read its file.
+    loaded: NodeLocal<OnceLock<Arc<PutUpload>>>,
 }
 
-/// One node's files of uploads.
 pub trait UploadFiles: Send + Sync {
     /// Returns `None` if the file is missing or damaged.
     fn read_blocking(&self, upload: &PutUpload) -> Option<Bytes>;
 }
 
-/// Lets the published maps read their node's files, for as long as it runs.
+/// Lets a map read the local node's files. The reference is weak, so reads fail once the node has stopped.
 #[derive(Clone, Default)]
 pub struct FileReader(Arc<OnceLock<Weak<dyn UploadFiles>>>);
 
@@ -59,15 +57,15 @@ impl FileReader {
 
 /// A value that belongs to one node, and does not count when maps are compared.
 #[derive(Clone, Default)]
-struct Local<T>(T);
+struct NodeLocal<T>(T);
 
-impl<T> PartialEq for Local<T> {
+impl<T> PartialEq for NodeLocal<T> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl<T> Eq for Local<T> {}
+impl<T> Eq for NodeLocal<T> {}
 
 impl fmt::Debug for Uploads {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -117,7 +115,6 @@ impl Uploads {
         self.entries.values().map(|stored| &*stored.upload)
     }
 
-    /// Returns the uploads whose pictures are in files.
     pub fn files(&self) -> impl Iterator<Item = &PutUpload> {
         self.entries().filter(|upload| is_file(upload))
     }
@@ -127,7 +124,6 @@ impl Uploads {
         self.entries().filter(|upload| organiser.is_none_or(|name| name == upload.organiser)).map(counted_bytes).sum()
     }
 
-    /// Returns the most that any one organiser uses.
     pub fn largest_usage(&self) -> usize {
         let mut used = BTreeMap::<&str, usize>::new();
         for upload in self.entries() {
@@ -152,7 +148,7 @@ impl Uploads {
 
     pub(super) fn insert(&mut self, put: &PutUpload) {
         let stored = Stored {
-            loaded: Local::default(),
+            loaded: NodeLocal::default(),
             checksum: xxh3_64(&put.encode_to_vec()),
             upload: Arc::new(PutUpload {
                 // A slice would keep the whole entry or snapshot in memory.
@@ -163,7 +159,6 @@ impl Uploads {
         Arc::make_mut(&mut self.entries).insert(put.id.as_str().into(), stored);
     }
 
-    /// Changes an upload, if it exists.
     fn update(&mut self, id: &str, change: impl FnOnce(&mut PutUpload)) {
         if let Some(stored) = self.entries.get(id) {
             let mut upload = PutUpload::clone(&stored.upload);

@@ -13,7 +13,7 @@ use super::{ApiKey, Map, MapRejection};
 use crate::level;
 
 pub const WEBHOOKS_MAX: usize = 500;
-/// An account is a partner with one organiser, or with all.
+/// The limit for each pair of partner and organiser.
 pub const WEBHOOKS_PER_ACCOUNT_MAX: usize = 10;
 const BYTES_MAX: usize = 32 << 10;
 
@@ -21,8 +21,8 @@ impl ApiKey {
     /// Returns a value that changes with the key's credential, partner or organiser.
     pub fn access_digest(&self) -> u64 {
         let organiser = self.access.as_ref().map_or("", |it| &it.organiser);
-        let reach = xxh3_64_with_seed(organiser.as_bytes(), self.partner.into());
-        xxh3_64_with_seed(&self.fingerprint(), reach)
+        let scope_hash = xxh3_64_with_seed(organiser.as_bytes(), self.partner.into());
+        xxh3_64_with_seed(&self.fingerprint(), scope_hash)
     }
 }
 
@@ -73,6 +73,7 @@ impl Map {
         Ok(())
     }
 
+    /// Older log levels delete a webhook together with its key.
     pub(super) fn end_webhooks(&mut self) {
         if self.log_level() < level::STOPPED_WEBHOOKS {
             self.webhooks.retain(|_, it| belongs_to(it, self.keys.get(&it.key_id)));

@@ -55,7 +55,8 @@ impl Appender {
 /// Returns `len` bytes of the buffer that begin at a multiple of `BLOCK`.
 fn aligned(buffer: &mut Vec<u8>, len: usize) -> &mut [u8] {
     buffer.resize(buffer.len().max(len + BLOCK), 0);
-    let start = buffer.as_ptr().addr().wrapping_neg() % BLOCK;
+    let address = buffer.as_ptr().addr();
+    let start = address.next_multiple_of(BLOCK) - address;
     &mut buffer[start..start + len]
 }
 

@@ -21,7 +21,6 @@ pub struct DirectoryDisk {
     path: PathBuf,
     /// The lock is held for as long as this file is open.
     _lock: Arc<fs::File>,
-    /// The handle that `sync_dir` syncs.
     dir: fs::File,
 }
 
@@ -159,9 +158,9 @@ impl File for OsFile {
         Ok(self.0.metadata()?.len())
     }
 
-    /// Fills a range with zeros, in small pieces. The kernel would cache one large write as a unit, which would make
+    /// Writes small pieces. The kernel would cache one large write as a unit, which would make
     /// every later write into that range slower.
-    async fn pave(&self, offset: u64, len: usize) -> io::Result<()> {
+    async fn zero_fill(&self, offset: u64, len: usize) -> io::Result<()> {
         let zeros = [0; 16 << 10];
         (0..len)
             .step_by(zeros.len())

@@ -40,7 +40,6 @@ pub struct Faults {
     pub hung: bool,
 }
 
-/// The kinds of call that can be made to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Call {
     Read,
@@ -58,11 +57,9 @@ pub struct FaultCounts {
     pub failed_syncs: u64,
     /// Writes and reservations refused for lack of space.
     pub full: u64,
-    /// Syncs that hung.
     pub hung: u64,
     /// Unsynced sectors that survived a power failure.
     pub sectors_arrived: u64,
-    /// Unsynced sectors that were lost in a power failure.
     pub sectors_lost: u64,
     /// Directory changes that were lost in a power failure.
     pub names_lost: u64,
@@ -127,7 +124,6 @@ impl MemoryDisk {
         self.lock().calls
     }
 
-    /// Returns how often each fault has occurred.
     pub fn fault_counts(&self) -> FaultCounts {
         self.lock().counts
     }
@@ -173,16 +169,13 @@ impl MemoryDisk {
         medium.names.values().any(|inode| lock(inode).is_dirty())
     }
 
-    /// Returns the file names in sorted order.
     pub fn names(&self) -> Vec<String> {
         self.lock().names.keys().cloned().collect()
     }
 
-    /// Returns a file's contents, if it exists.
     pub fn bytes(&self, name: &str) -> Option<Vec<u8>> {
         let inode = self.lock().names.get(name).cloned()?;
-        let bytes = lock(&inode).bytes().to_vec();
-        Some(bytes)
+        Some(lock(&inode).bytes().to_vec())
     }
 
     /// Creates or replaces a file durably, bypassing the host.

@@ -52,7 +52,6 @@ impl Batch {
         self.pending.len()
     }
 
-    /// Returns the batch's size on disk.
     pub fn file_len(&self) -> usize {
         Self::file_len_of(self.len)
     }

@@ -1,16 +1,17 @@
 //! Encodes and decodes Raft's values as the bodies of log frames. An application payload is stored unchanged.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use onsale_log::peer::v1 as wire;
+use onsale_log::peer::v1 as pb;
 use onsale_map::NodeId;
 use openraft::Membership;
 use prost::Message;
 
 use super::format::{COUNT_MAX, Kind, u64_at};
 use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Peer, Vote};
+use crate::wire;
 
 /// A group's state apart from its entries. It is the body of a `GroupState` frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -66,7 +67,7 @@ pub(crate) fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
         EntryPayload::Blank => (Kind::Blank, Cow::Borrowed(&[])),
         EntryPayload::Normal(payload) => (Kind::Application, Cow::Borrowed(&payload.0)),
         EntryPayload::Membership(membership) => {
-            let body = encode_membership(membership);
+            let body = wire::encode_membership(None, membership).encode_to_vec();
             (Kind::Membership, Cow::Owned(body))
         }
     }
@@ -88,37 +89,13 @@ pub(crate) fn decode_entry(kind: Kind, term: u64, index: u64, body: Bytes) -> Op
         Kind::Membership => EntryPayload::Membership(decode_membership(&body)?),
         _ => return None,
     };
-    let log_id = log_id(term, index);
-    Some(Entry { log_id, payload })
-}
-
-fn encode_membership(membership: &Membership<NodeId, Peer>) -> Vec<u8> {
-    let configs = membership.get_joint_config().iter();
-    let members = membership.nodes().map(|(node_id, peer)| wire::Member {
-        node_id: *node_id,
-        peer_address: peer.address.clone(),
-        // The incarnation ID of the node's data directory.
-        incarnation: peer.incarnation,
-    });
-    wire::Membership {
-        log_id: None,
-        configs: configs.map(|config| wire::VoterSet { node_ids: config.iter().copied().collect() }).collect(),
-        members: members.collect(),
-    }
-    .encode_to_vec()
+    Some(Entry { log_id: log_id(term, index), payload })
 }
 
 fn decode_membership(body: &[u8]) -> Option<Membership<NodeId, Peer>> {
-    let wire::Membership { log_id: _, configs, members } = wire::Membership::decode(body).ok()?;
+    let pb::Membership { log_id: _, configs, members } = pb::Membership::decode(body).ok()?;
     let configs = configs.into_iter().map(|config| config.node_ids.into_iter().collect::<BTreeSet<_>>()).collect();
-    let peers: BTreeMap<NodeId, Peer> = members
-        .into_iter()
-        .map(|member| {
-            let peer = Peer { address: member.peer_address, incarnation: member.incarnation };
-            (member.node_id, peer)
-        })
-        .collect();
-    Membership::new(configs, peers).ok()
+    Membership::new(configs, wire::decode_members(members)).ok()
 }
 
 pub(crate) const VOTE_LEN: usize = 9;

@@ -15,7 +15,6 @@ use super::segment::{self, Segment};
 use super::state::Shared;
 use crate::disk::{self, Disk};
 
-/// How long to wait before retrying on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(1);
 
 pub(crate) struct FileManager {
@@ -26,8 +25,7 @@ pub(crate) struct FileManager {
     pub next_number: u64,
     pub segment_bytes: u64,
     pub mark_file: MarkFile,
-    /// The sequence number in the last mark that was written.
-    pub marked: u64,
+    pub marked_sequence: u64,
     pub mark_after: Duration,
 }
 
@@ -40,6 +38,7 @@ impl FileManager {
         }
     }
 
+    /// An error comes with the name of the operation that failed.
     async fn work(&mut self) -> Result<(), (&'static str, io::Error)> {
         let mut mark_at: Option<Instant> = None;
         let mut retry_at: Option<Instant> = None;
@@ -60,18 +59,18 @@ impl FileManager {
                 () = until(retry_at), if retry_at.is_some() => retry_at = None,
                 // Delay the mark, so that one write covers many syncs.
                 () = shared.changed.notified(), if mark_at.is_none() => {
-                    self.remove().await.map_err(|e| ("removing a segment", e))?;
+                    self.remove_obsolete().await.map_err(|e| ("removing a segment", e))?;
                     mark_at = Some(Instant::now() + self.mark_after);
                 }
                 () = until(mark_at), if mark_at.is_some() => {
                     mark_at = None;
-                    self.mark().await.map_err(|e| ("marking", e))?;
-                    self.remove().await.map_err(|e| ("removing a segment", e))?;
+                    self.write_mark().await.map_err(|e| ("marking", e))?;
+                    self.remove_obsolete().await.map_err(|e| ("removing a segment", e))?;
                 }
             }
         }
-        self.mark().await.map_err(|e| ("marking", e))?;
-        self.remove().await.map_err(|e| ("removing a segment", e))
+        self.write_mark().await.map_err(|e| ("marking", e))?;
+        self.remove_obsolete().await.map_err(|e| ("removing a segment", e))
     }
 
     /// Prepares the next segment. Returns `None` if the disk is full, which is not yet a failure, because the current
@@ -93,24 +92,24 @@ impl FileManager {
         prepared.map(Some)
     }
 
-    async fn mark(&mut self) -> io::Result<()> {
-        let (mark, failed) = {
+    async fn write_mark(&mut self) -> io::Result<()> {
+        let (mark, has_failed) = {
             let state = self.shared.lock();
             // An orderly close is also stored as a failure, but must still write the final mark.
             let has_failed = state.failure.as_ref().is_some_and(|it| !it.closed);
             (state.acknowledged, has_failed)
         };
-        if failed || mark.sequence == self.marked {
+        if has_failed || mark.sequence == self.marked_sequence {
             return Ok(());
         }
         self.mark_file.write(mark).await?;
-        self.marked = mark.sequence;
+        self.marked_sequence = mark.sequence;
         self.shared.metrics.count_mark();
         Ok(())
     }
 
-    /// Removes obsolete segments, oldest first. Each removal is synced, so that a crash cannot leave a gap.
-    async fn remove(&mut self) -> io::Result<()> {
+    /// Removes the oldest first. Each removal is synced, so that a crash cannot leave a gap.
+    async fn remove_obsolete(&mut self) -> io::Result<()> {
         while let Some(number) = self.pop_obsolete() {
             self.disk.remove(&segment::name(number)).await?;
             self.disk.sync_dir().await?;

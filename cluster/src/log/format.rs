@@ -27,7 +27,6 @@ use onsale_map::GroupId;
 
 pub const SECTOR: usize = 512;
 pub(crate) const STAMP_LEN: usize = 4;
-/// Bytes of data in a sector.
 pub(crate) const SECTOR_DATA_LEN: usize = SECTOR - STAMP_LEN;
 pub const BATCH_HEADER: usize = 28;
 pub const FRAME_HEADER: usize = 36;
@@ -188,13 +187,11 @@ impl BatchHeader {
         (crc(0, &bytes[..BATCH_HEADER - 4]) == header.crc).then_some(header)
     }
 
-    /// Returns the number of sectors that the batch occupies.
     pub fn sectors(&self) -> usize {
         (BATCH_HEADER + self.len as usize).div_ceil(SECTOR_DATA_LEN)
     }
 }
 
-/// Encodes sector 0 of segment `number`.
 pub(crate) fn segment_header(number: u64, file_len: u64) -> [u8; SECTOR] {
     let mut bytes = [0; SECTOR];
     bytes[0..4].copy_from_slice(&SEGMENT_MAGIC.to_le_bytes());

@@ -16,7 +16,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::format::{COUNT_MAX, SECTOR, crc, is_zero, u32_at, u64_at};
-use crate::disk::{self, Disk, File};
+use crate::disk::{self, Disk, File, write_atomically};
 
 pub(crate) const PRIMARY: &str = "acknowledged.mark";
 pub(crate) const SECONDARY: &str = "acknowledged.twin";
@@ -45,11 +45,10 @@ pub struct Mark {
 }
 
 impl MarkFile {
-    /// Creates the primary file of a new log.
     pub async fn create(disk: &dyn Disk) -> io::Result<MarkFile> {
         let both = encode(0, Mark::default()).repeat(2);
         Ok(MarkFile {
-            primary: create_file(disk, PRIMARY, &both).await?,
+            primary: write_atomically(disk, TEMPORARY, PRIMARY, &both).await?,
             secondary: None,
             counter: 0,
             secondary_is_newer: false,
@@ -99,7 +98,7 @@ impl MarkFile {
             self.write(last).await?;
         }
         if self.secondary.is_none() {
-            match create_file(disk, SECONDARY, &encode(self.counter, last)).await {
+            match write_atomically(disk, TEMPORARY, SECONDARY, &encode(self.counter, last)).await {
                 Ok(secondary) => (self.secondary, self.secondary_is_newer) = (Some(secondary), true),
                 // The primary alone is enough, as in data format 1.
                 Err(error) if disk::is_full(&error) => {}
@@ -139,20 +138,6 @@ impl MarkFile {
         self.secondary_is_newer = self.secondary.is_some() && !self.secondary_is_newer;
         Ok(())
     }
-}
-
-/// Creates a file atomically and durably.
-async fn create_file(disk: &dyn Disk, name: &str, bytes: &[u8]) -> io::Result<Arc<dyn File>> {
-    match disk.remove(TEMPORARY).await {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    let file = disk.create(TEMPORARY).await?;
-    file.write_at(0, bytes).await?;
-    file.sync().await?;
-    disk.rename(TEMPORARY, name).await?;
-    disk.sync_dir().await?;
-    Ok(file)
 }
 
 fn encode(counter: u64, mark: Mark) -> [u8; SECTOR] {

@@ -33,7 +33,6 @@ impl LogMetrics {
         Ok(metrics)
     }
 
-    /// Creates metrics that are not exported.
     pub fn unregistered() -> prometheus::Result<Self> {
         let from_50_us = prometheus::exponential_buckets(0.000_05, 2.0, 17)?;
         let from_1_frame = prometheus::exponential_buckets(1.0, 4.0, 8)?;

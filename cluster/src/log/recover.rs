@@ -28,7 +28,6 @@ pub struct Recovered {
     pub position: Position,
     /// A segment that was prepared and not used.
     pub prepared: Option<Segment>,
-    /// The number of the next segment to prepare.
     pub next_number: u64,
     pub mark_file: MarkFile,
 }
@@ -38,7 +37,7 @@ pub struct Position {
     pub segment: Segment,
     pub offset: u64,
     /// The segment holds no batch yet: the next one begins with a checkpoint.
-    pub unused: bool,
+    pub is_unused: bool,
     /// The last batch.
     pub last: Mark,
 }
@@ -117,28 +116,26 @@ pub async fn recover(disk: &dyn Disk, segment_bytes: u64) -> Result<Recovered, O
     mark_file.resume(disk, mark, last).await?;
     let mut prepared = unused.pop();
     let position = match used.last_entry() {
-        Some(active) => Position { segment: active.get().segment.clone(), offset: tail, unused: false, last },
+        Some(active) => Position { segment: active.get().segment.clone(), offset: tail, is_unused: false, last },
         None => Position {
             // The first segment was prepared but never written.
             segment: prepared.take().ok_or(OpenError::Mark("no segment"))?,
             // The first sector holds the segment's header.
-            offset: super::format::SECTOR as u64,
-            unused: true,
+            offset: SECTOR as u64,
+            is_unused: true,
             last,
         },
     };
     Ok(Recovered { groups: replay.groups(), segments: used, position, prepared, next_number, mark_file })
 }
 
-/// Initialises a log that has no segment yet.
 async fn init(disk: &dyn Disk, segment_bytes: u64, mut mark_file: MarkFile) -> Result<Recovered, OpenError> {
-    let none = Mark::default();
-    mark_file.resume(disk, none, none).await?;
+    mark_file.resume(disk, Mark::default(), Mark::default()).await?;
     let segment = segment::prepare(disk, 1, segment_bytes).await?;
     Ok(Recovered {
         groups: BTreeMap::new(),
         segments: BTreeMap::new(),
-        position: Position { segment, offset: super::format::SECTOR as u64, unused: true, last: Mark::default() },
+        position: Position { segment, offset: SECTOR as u64, is_unused: true, last: Mark::default() },
         prepared: None,
         next_number: 2,
         mark_file,
@@ -165,6 +162,7 @@ async fn read_segments(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<L
         if number != oldest + at as u64 {
             return Err(corrupt(oldest + at as u64, 0, "the segment is missing"));
         }
+        let is_oldest = at == 0;
         let file = disk.open(&segment::name(number)).await?;
         let len = file.len().await?;
         let bytes = read_written(&*file, len, file.data_end()).await?;
@@ -172,7 +170,7 @@ async fn read_segments(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<L
         let segment = Segment { number, file, len };
         // Each batch's checksum chains from its predecessor's. If earlier segments were removed, the first remaining
         // batch supplies the start of that chain.
-        if at == 0 && number > 1 {
+        if is_oldest && number > 1 {
             log.last = scan.before_first()?;
         }
         // Each Raft group's highest entry index in this segment, which decides when the segment can be deleted.
@@ -195,7 +193,7 @@ async fn read_segments(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<L
                     if log.torn.is_some() || !log.unused.is_empty() {
                         return Err(corrupt(number, from, "a batch follows a torn batch"));
                     }
-                    log.replay.apply_batch(number, from, &frames, &mut highest, at == 0)?;
+                    log.replay.apply_batch(number, from, &frames, &mut highest, is_oldest)?;
                     if batch.sequence == mark.sequence && batch.chain != mark.chain {
                         let reason = "the batch does not match the acknowledgement mark";
                         return Err(corrupt(number, from, reason));
@@ -219,7 +217,7 @@ async fn read_segments(disk: &dyn Disk, numbers: &[u64], mark: Mark) -> Result<L
             }
         }
         if scan.batches() == 0 {
-            if at == 0 && number > 1 {
+            if is_oldest && number > 1 {
                 return Err(corrupt(number, 0, "the oldest segment is empty"));
             }
             log.unused.push(segment);

@@ -7,7 +7,7 @@ use onsale_map::GroupId;
 use super::codec::{GroupMeta, decode_entry, decode_meta, decode_vote, log_id};
 use super::format::{COUNT_MAX, Kind};
 use super::scan::Frame;
-use super::state::{GroupState, Location, SegmentUse};
+use super::state::{GroupState, Location, SegmentUse, lower_highest};
 use super::{OpenError, corrupt};
 use crate::types::LogId;
 
@@ -115,7 +115,7 @@ impl Replay {
                 state.truncate_after(after);
                 let last_index = state.meta.last.map(|last| last.index);
                 replayed.missing_up_to = replayed.missing_up_to.min(last_index);
-                truncate(highest, group, after);
+                lower_highest(highest, group, after);
                 self.truncations.push((group, after));
             }
             Kind::Purge => {
@@ -141,7 +141,7 @@ impl Replay {
         };
         for (group, after) in self.truncations.drain(..) {
             for (_, used) in used.range_mut(..newest) {
-                truncate(&mut used.highest, group, after);
+                lower_highest(&mut used.highest, group, after);
             }
         }
     }
@@ -161,15 +161,5 @@ impl Replay {
     pub fn groups(self) -> BTreeMap<GroupId, GroupState> {
         let groups = self.groups.into_iter();
         groups.map(|(group, replayed)| (group, replayed.state)).collect()
-    }
-}
-
-fn truncate(highest: &mut BTreeMap<GroupId, u64>, group: GroupId, after: Option<LogId>) {
-    match (after, highest.get_mut(&group)) {
-        (Some(after), Some(highest)) => *highest = after.index.min(*highest),
-        (None, Some(_)) => {
-            highest.remove(&group);
-        }
-        (_, None) => {}
     }
 }

@@ -57,7 +57,6 @@ pub enum Request {
 }
 
 impl Request {
-    /// Returns the request's completion callback, if it has one.
     pub(crate) fn into_done(self) -> Option<CompletionCallback> {
         match self {
             Request::Append { done, .. }
@@ -75,7 +74,6 @@ pub enum Read {
     Close,
 }
 
-/// Locates an entry to read from disk.
 pub struct EntryRef {
     pub file: Arc<dyn File>,
     pub location: Location,

@@ -4,12 +4,11 @@ use std::io;
 use std::sync::Arc;
 
 use super::format::{SECTOR, segment_header};
-use crate::disk::{Disk, File};
+use crate::disk::{Disk, File, remove_if_exists};
 
 const SUFFIX: &str = ".wal";
 const PREPARING: &str = "preparing.tmp";
 
-/// An open segment.
 #[derive(Clone)]
 pub struct Segment {
     pub number: u64,
@@ -22,7 +21,6 @@ pub fn name(number: u64) -> String {
     format!("{number:016}{SUFFIX}")
 }
 
-/// Parses a segment's number from its file name.
 pub fn number(name: &str) -> Option<u64> {
     name.strip_suffix(SUFFIX)?.parse().ok()
 }
@@ -43,8 +41,5 @@ pub async fn prepare(disk: &dyn Disk, number: u64, len: u64) -> io::Result<Segme
 
 /// Removes the temporary file of an interrupted `prepare`.
 pub(crate) async fn remove_unfinished(disk: &dyn Disk) -> io::Result<()> {
-    match disk.remove(PREPARING).await {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    }
+    remove_if_exists(disk, PREPARING).await
 }

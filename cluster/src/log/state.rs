@@ -31,7 +31,6 @@ pub struct Shared {
     pub halt: Arc<dyn Halt>,
     /// Wakes the file manager to write the acknowledgement mark or remove segments.
     pub changed: Notify,
-    /// The number of workers that have exited.
     pub exited: watch::Sender<usize>,
 }
 
@@ -77,13 +76,11 @@ impl Failure {
     }
 }
 
-/// A frame's location on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Location {
     pub segment: u64,
     /// The file offset of the frame's header.
     pub offset: u64,
-    /// The length of the frame's body.
     pub len: u32,
 }
 
@@ -101,7 +98,6 @@ pub struct State {
     pub failure: Option<Failure>,
     /// The start of the write in progress.
     pub writing_since: Option<Instant>,
-    /// Whether the writer is waiting for the next segment.
     pub wants_segment: bool,
     /// Whether the disk lacks space for the next segment.
     pub full: bool,
@@ -142,7 +138,6 @@ struct Slot {
     term: u64,
     /// Distinguishes this entry from a truncated one that had the same index.
     serial: u64,
-    /// The length of the body.
     len: u32,
     location: Option<Location>,
 }
@@ -154,7 +149,6 @@ pub enum Lookup {
 }
 
 impl State {
-    /// Creates the state from the results of recovery.
     pub fn new(groups: BTreeMap<GroupId, GroupState>, segments: BTreeMap<u64, SegmentUse>, acknowledged: Mark) -> Self {
         let purged = groups.iter().filter_map(|(group, state)| Some((*group, state.meta.purged?.index)));
         State { purged: purged.collect(), groups, segments, acknowledged, ..State::default() }
@@ -170,7 +164,7 @@ impl State {
             let len = entry_len(entry) as u32;
             state.push_slot(entry.log_id, len, self.last_serial, None);
             state.cached.push_back(entry.clone());
-            self.cached_bytes += cost(entry);
+            self.cached_bytes += cache_size(entry);
             self.recent.push_back(CacheKey { group, index: entry.log_id.index, serial: self.last_serial });
         }
         Ok(first_serial)
@@ -208,14 +202,13 @@ impl State {
     /// Drops everything about a group, except for `vote`.
     pub fn forget(&mut self, group: GroupId, vote: Option<Vote>) {
         if let Some(state) = self.groups.remove(&group) {
-            self.cached_bytes -= state.cached.iter().map(cost).sum::<usize>();
+            self.cached_bytes -= state.cached.iter().map(cache_size).sum::<usize>();
         }
         if vote.is_some() {
             self.groups.entry(group).or_default().meta.vote = vote;
         }
     }
 
-    /// Records where an entry was synced.
     pub(crate) fn on_entry_synced(&mut self, group: GroupId, index: u64, serial: u64, location: Location) {
         if let Some(used) = self.segments.get_mut(&location.segment) {
             let highest = used.highest.entry(group).or_insert(index);
@@ -234,13 +227,7 @@ impl State {
     /// Records a synced truncation. The removed entries no longer pin their segments.
     pub(crate) fn on_truncation_synced(&mut self, group: GroupId, after: Option<LogId>) {
         for used in self.segments.values_mut() {
-            match (after, used.highest.get_mut(&group)) {
-                (Some(after), Some(highest)) => *highest = after.index.min(*highest),
-                (None, Some(_)) => {
-                    used.highest.remove(&group);
-                }
-                (_, None) => {}
-            }
+            lower_highest(&mut used.highest, group, after);
         }
     }
 
@@ -249,7 +236,6 @@ impl State {
         *purged = upto.index.max(*purged);
     }
 
-    /// Records that a group's removal was synced.
     pub(crate) fn on_forget_synced(&mut self, group: GroupId) {
         self.purged.remove(&group);
         for used in self.segments.values_mut() {
@@ -307,7 +293,7 @@ impl State {
                     return;
                 }
                 if let Some(entry) = state.cached.pop_front() {
-                    self.cached_bytes -= cost(&entry);
+                    self.cached_bytes -= cache_size(&entry);
                 }
             }
             self.recent.pop_front();
@@ -332,6 +318,10 @@ impl GroupState {
         self.meta.last.map_or(0, |last| last.index + 1)
     }
 
+    fn first_cached_index(&self) -> u64 {
+        self.next_index() - self.cached.len() as u64
+    }
+
     fn slot_mut(&mut self, index: u64) -> Option<&mut Slot> {
         let at = index.checked_sub(self.first_index())?;
         self.slots.get_mut(usize::try_from(at).ok()?)
@@ -339,7 +329,7 @@ impl GroupState {
 
     /// Returns an entry's slot, if the entry is cached.
     fn cached_slot(&mut self, index: u64) -> Option<Slot> {
-        let is_cached = index >= self.next_index() - self.cached.len() as u64;
+        let is_cached = index >= self.first_cached_index();
         self.slot_mut(index).copied().filter(|_| is_cached)
     }
 
@@ -351,7 +341,7 @@ impl GroupState {
             && oldest.location.is_some()
             && let Some(entry) = self.cached.pop_front()
         {
-            freed += cost(&entry);
+            freed += cache_size(&entry);
         }
         freed
     }
@@ -395,7 +385,7 @@ impl GroupState {
             };
             self.bytes -= (FRAME_HEADER as u64) + u64::from(slot.len);
             if let Some(entry) = self.cached.pop_back() {
-                freed += cost(&entry);
+                freed += cache_size(&entry);
             }
         }
         Some(freed)
@@ -406,11 +396,10 @@ impl GroupState {
         let mut freed = 0;
         while !self.slots.is_empty() && self.first_index() <= upto.index {
             // The cache holds only the newest entries, so it may not include this one.
-            let cached_from = self.next_index() - self.cached.len() as u64;
-            if cached_from == self.first_index()
+            if self.first_cached_index() == self.first_index()
                 && let Some(entry) = self.cached.pop_front()
             {
-                freed += cost(&entry);
+                freed += cache_size(&entry);
             }
             if let Some(slot) = self.slots.pop_front() {
                 self.bytes -= (FRAME_HEADER as u64) + u64::from(slot.len);
@@ -424,7 +413,7 @@ impl GroupState {
     pub fn look_up(&self, from: u64, to: u64, bytes_max: usize) -> Vec<Lookup> {
         let from = from.max(self.first_index());
         let to = to.min(self.next_index());
-        let cached_from = self.next_index() - self.cached.len() as u64;
+        let cached_from = self.first_cached_index();
         let mut lookups = Vec::with_capacity((to.saturating_sub(from) as usize).min(1024));
         let mut bytes = 0;
         for index in from..to {
@@ -444,7 +433,6 @@ impl GroupState {
         lookups
     }
 
-    /// Returns the log ID of the live entry at `index`.
     pub fn id_at(&self, index: u64) -> Option<LogId> {
         let at = index.checked_sub(self.first_index())?;
         let slot = self.slots.get(usize::try_from(at).ok()?)?;
@@ -452,7 +440,17 @@ impl GroupState {
     }
 }
 
-/// Returns the size that an entry occupies in the cache.
-fn cost(entry: &Entry) -> usize {
+/// Applies a truncation to a segment's `SegmentUse::highest`. `None` removes all of the group's entries.
+pub(super) fn lower_highest(highest: &mut BTreeMap<GroupId, u64>, group: GroupId, after: Option<LogId>) {
+    let Some(after) = after else {
+        highest.remove(&group);
+        return;
+    };
+    if let Some(index) = highest.get_mut(&group) {
+        *index = after.index.min(*index);
+    }
+}
+
+fn cache_size(entry: &Entry) -> usize {
     entry_len(entry) + size_of::<Entry>()
 }

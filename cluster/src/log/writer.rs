@@ -24,13 +24,12 @@ use crate::bugs::{Bug, planted};
 use crate::disk::direct::Appender;
 use crate::types::{LogId, Vote};
 
-/// The maximum number of requests to take from the queue at once.
 const RECV_MAX: usize = 1024;
 /// The maximum size of one write's frames. A larger write would only delay its first requests.
 const BATCH_BYTES_MAX: usize = 4 << 20;
 /// Written bytes are dropped from the page cache in steps of this size, because the log has its own cache.
 const UNCACHE_STEP: u64 = 2 << 20;
-/// A small write that enters a chunk of this size zero-fills the rest of it (see `File::pave`). Doing so for large
+/// A small write that enters a chunk of this size zero-fills the rest of it (see `File::zero_fill`). Doing so for large
 /// writes would double the disk's work.
 const FILL_CHUNK: u64 = 256 << 10;
 const SMALL_WRITE: usize = 16 << 10;
@@ -65,12 +64,11 @@ enum Effect {
     Rotated,
 }
 
-/// The write that is being assembled.
 #[derive(Default)]
 struct Write {
     batch: Batch,
     effects: Vec<Effect>,
-    done: Vec<CompletionCallback>,
+    callbacks: Vec<CompletionCallback>,
 }
 
 impl Writer {
@@ -86,7 +84,7 @@ impl Writer {
                 match self.write(&mut pending, &mut write).await {
                     Ok(closed) => closing = closed,
                     Err((operation, error)) => {
-                        self.fail(operation, &error, pending, write.done).await;
+                        self.fail(operation, &error, pending, write.callbacks).await;
                         return;
                     }
                 }
@@ -115,10 +113,10 @@ impl Writer {
         self.begin(write);
         // Rotate on request only if the current segment has been written to and the next is ready. Waiting for one on a
         // full disk would block all other writes.
-        let rotates = matches!(pending.front(), Some(Request::Rotate { .. }))
-            && !self.position.unused
+        let is_rotation_requested = matches!(pending.front(), Some(Request::Rotate { .. }))
+            && !self.position.is_unused
             && !self.prepared.is_empty();
-        if rotates || !self.fits(write, first_len(pending)) {
+        if is_rotation_requested || !self.fits(write, first_len(pending)) {
             self.shared.lock().wants_segment = true;
             let rotated = self.rotate().await;
             {
@@ -146,7 +144,7 @@ impl Writer {
                 break;
             }
         }
-        if write.effects.is_empty() && write.done.is_empty() {
+        if write.effects.is_empty() && write.callbacks.is_empty() {
             self.shared.lock().writing_since = None;
             return Ok(closed);
         }
@@ -160,7 +158,7 @@ impl Writer {
         self.append(bytes).await.map_err(|e| ("writing", e))?;
         let file = &self.position.segment.file;
         if planted(Bug::AckBeforeSync) {
-            for done in write.done.drain(..) {
+            for done in write.callbacks.drain(..) {
                 done(Ok(()));
             }
         }
@@ -176,7 +174,7 @@ impl Writer {
         let sequence = self.position.last.sequence + 1;
         self.apply_effects(write, Mark { sequence, chain });
         self.position.offset += len as u64;
-        for done in write.done.drain(..) {
+        for done in write.callbacks.drain(..) {
             done(Ok(()));
         }
         // If this write crossed a multiple of `UNCACHE_STEP`, drop everything before that from the page cache.
@@ -190,13 +188,13 @@ impl Writer {
 
     async fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         let (segment, offset) = (&self.position.segment, self.position.offset);
-        let fill = to_fill(offset, bytes.len(), segment.len);
+        let fill = zero_fill_range(offset, bytes.len(), segment.len);
         if let Some(appender) = &mut self.appender {
             return appender.append(bytes, fill.map_or(0, |(_, len)| len));
         }
         segment.file.write_at(offset, bytes).await?;
         if let Some((offset, len)) = fill {
-            segment.file.pave(offset, len).await?;
+            segment.file.zero_fill(offset, len).await?;
         }
         Ok(())
     }
@@ -206,7 +204,7 @@ impl Writer {
         let number = self.position.segment.number;
         let Mark { sequence, chain } = self.position.last;
         write.batch.begin(number, sequence + 1, chain);
-        if self.position.unused {
+        if self.position.is_unused {
             let groups = self.meta.len() as u64;
             write.batch.push_frame(Kind::Checkpoint, 0, groups, 0, &[]);
             for (group, meta) in &self.meta {
@@ -232,7 +230,7 @@ impl Writer {
         self.appender = segment.file.appender(SECTOR as u64);
         self.position.segment = segment;
         self.position.offset = SECTOR as u64;
-        self.position.unused = true;
+        self.position.is_unused = true;
         Ok(())
     }
 
@@ -247,23 +245,21 @@ impl Writer {
             }
             Request::Vote { group, vote, done } => {
                 self.put_vote(write, group, &vote);
-                write.done.push(done);
+                write.callbacks.push(done);
             }
             Request::TruncateAfter { group, after, done } => {
                 let (kind, id) = match after {
                     Some(after) => (Kind::TruncateAfter, after),
                     None => (Kind::TruncateAll, log_id(0, 0)),
                 };
-                let batch = &mut write.batch;
-                batch.push_frame(kind, group, id.index, *id.leader_id, &[]);
+                write.batch.push_frame(kind, group, id.index, *id.leader_id, &[]);
                 self.meta.entry(group).or_default().truncate_after(after);
                 self.shared.lock().dequeue_truncation(group);
                 write.effects.push(Effect::Truncated(group, after));
-                write.done.push(done);
+                write.callbacks.push(done);
             }
             Request::Purge { group, upto } => {
-                let batch = &mut write.batch;
-                batch.push_frame(Kind::Purge, group, upto.index, *upto.leader_id, &[]);
+                write.batch.push_frame(Kind::Purge, group, upto.index, *upto.leader_id, &[]);
                 self.meta.entry(group).or_default().purge(upto);
                 write.effects.push(Effect::Purged(group, upto));
             }
@@ -275,16 +271,16 @@ impl Writer {
                     self.put_vote(write, group, &vote);
                 }
                 write.effects.push(Effect::Forgotten(group));
-                write.done.push(done);
+                write.callbacks.push(done);
             }
             // A rotation must come first in its batch, so defer it to the next. If it does come first, `Self::write`
             // has already switched to an unused segment, unless none was prepared.
-            Request::Rotate { done } if !write.effects.is_empty() || !write.done.is_empty() => {
+            Request::Rotate { done } if !write.effects.is_empty() || !write.callbacks.is_empty() => {
                 return Some(Request::Rotate { done });
             }
-            Request::Rotate { done } if self.position.unused => {
+            Request::Rotate { done } if self.position.is_unused => {
                 write.effects.push(Effect::Rotated);
-                write.done.push(done);
+                write.callbacks.push(done);
             }
             Request::Rotate { done } => done(Err(io::Error::other("the next log segment is not ready"))),
             Request::Close => {}
@@ -329,7 +325,7 @@ impl Writer {
             last = Some(id);
         }
         self.set_last(group, last);
-        write.done.push(done);
+        write.callbacks.push(done);
         None
     }
 
@@ -350,23 +346,21 @@ impl Writer {
                 && meta.committed != Some(id)
             {
                 let term = *id.leader_id;
-                let batch = &mut write.batch;
-                batch.push_frame(Kind::Committed, *group, id.index, term, &[]);
+                write.batch.push_frame(Kind::Committed, *group, id.index, term, &[]);
                 meta.committed = Some(id);
             }
         }
     }
 
-    /// Updates the in-memory state after the write has been synced.
     fn apply_effects(&mut self, write: &mut Write, mark: Mark) {
         let mut state = self.shared.lock();
         let segment = self.position.segment.number;
-        if self.position.unused {
+        if self.position.is_unused {
             let used = SegmentUse { segment: self.position.segment.clone(), highest: BTreeMap::new() };
             state.segments.insert(segment, used);
-            self.position.unused = false;
+            self.position.is_unused = false;
         }
-        let mut reclaim = false;
+        let mut may_release_segments = false;
         for effect in write.effects.drain(..) {
             match effect {
                 Effect::Stored { group, index, serial, at, len } => {
@@ -377,16 +371,16 @@ impl Writer {
                 Effect::Truncated(group, after) => state.on_truncation_synced(group, after),
                 Effect::Purged(group, upto) => {
                     state.on_purge_synced(group, upto);
-                    reclaim = true;
+                    may_release_segments = true;
                 }
-                Effect::Rotated => reclaim = true,
+                Effect::Rotated => may_release_segments = true,
                 Effect::Forgotten(group) => {
                     state.on_forget_synced(group);
-                    reclaim = true;
+                    may_release_segments = true;
                 }
             }
         }
-        if reclaim {
+        if may_release_segments {
             state.release_segments();
         }
         self.position.last = mark;
@@ -402,8 +396,8 @@ impl Writer {
 
     async fn fail(self, operation: &str, error: &io::Error, pending: VecDeque<Request>, done: Vec<CompletionCallback>) {
         let failure = self.shared.fail(operation, error);
-        for done in done {
-            done(Err(failure.error()));
+        for callback in done {
+            callback(Err(failure.error()));
         }
         let shared = self.shared.clone();
         self.refuse(pending).await;
@@ -411,15 +405,14 @@ impl Writer {
     }
 
     /// Closes the queue, and fails all pending and queued requests.
-    async fn refuse(mut self, pending: VecDeque<Request>) {
+    async fn refuse(mut self, mut pending: VecDeque<Request>) {
         self.queue.close();
         let failure = self.shared.lock().failure.clone();
         let failure = failure.unwrap_or_else(Failure::closed);
-        let mut rest = pending;
         while let Some(request) = self.queue.recv().await {
-            rest.push_back(request);
+            pending.push_back(request);
         }
-        for done in rest.into_iter().filter_map(Request::into_done) {
+        for done in pending.into_iter().filter_map(Request::into_done) {
             done(Err(failure.error()));
         }
     }
@@ -427,7 +420,7 @@ impl Writer {
 
 /// Returns the offset and length of the range to zero-fill after a small write that reaches a new chunk. With chunks of
 /// 256 KiB, a write from 255 to 257 KiB fills 257 to 512 KiB, and later writes within that range fill nothing.
-fn to_fill(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
+fn zero_fill_range(offset: u64, len: usize, segment_len: u64) -> Option<(u64, usize)> {
     let end = offset + len as u64;
     let chunk = end / FILL_CHUNK;
     let chunk_end = ((chunk + 1) * FILL_CHUNK).min(segment_len);
@@ -456,10 +449,10 @@ mod tests {
     #[test]
     fn zero_fill_follows_only_small_writes_and_stays_within_the_segment() {
         let (border, chunk) = (FILL_CHUNK, FILL_CHUNK as usize);
-        assert_eq!(to_fill(border - 512, 512, 4 * border), Some((border, chunk)));
-        assert_eq!(to_fill(border - 512, 1024, border + 2048), Some((border + 512, 1536)));
-        assert_eq!(to_fill(border - 512, 512, border), None);
-        assert_eq!(to_fill(border, 512, 4 * border), None);
-        assert_eq!(to_fill(border - 512, 2 * SMALL_WRITE, 4 * border), None);
+        assert_eq!(zero_fill_range(border - 512, 512, 4 * border), Some((border, chunk)));
+        assert_eq!(zero_fill_range(border - 512, 1024, border + 2048), Some((border + 512, 1536)));
+        assert_eq!(zero_fill_range(border - 512, 512, border), None);
+        assert_eq!(zero_fill_range(border, 512, 4 * border), None);
+        assert_eq!(zero_fill_range(border - 512, 2 * SMALL_WRITE, 4 * border), None);
     }
 }

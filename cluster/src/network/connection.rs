@@ -18,8 +18,10 @@ use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
 use crate::mutex::lock;
 
-/// The capacity of the outgoing queue.
-const OUT_FRAMES: usize = 128;
+const OUTGOING_QUEUE_LEN: usize = 128;
+
+/// The stream epoch of a request that belongs to no append stream.
+pub(super) const SINGLE_CALL_EPOCH: u64 = 0;
 
 /// The maximum number of in-flight appends per stream. The server's queue has the same size, so it never overflows.
 pub(crate) const WINDOW: usize = 32;
@@ -39,7 +41,7 @@ pub(crate) enum LaneError {
 }
 
 pub(crate) struct Connection {
-    out: mpsc::Sender<pb::LaneRequest>,
+    outgoing: mpsc::Sender<pb::LaneRequest>,
     waiting: Mutex<Waiting>,
     /// The counter for request IDs and stream epochs. An epoch identifies one append stream.
     next: AtomicU64,
@@ -59,15 +61,15 @@ struct Waiting {
 impl Connection {
     pub(crate) async fn open(
         dialer: &Dialer,
-        introduction: IdentityInterceptor,
+        interceptor: IdentityInterceptor,
         address: &str,
         timeout: Duration,
     ) -> Result<Arc<Self>, LaneError> {
         let channel = dialer.connect(address).await.map_err(LaneError::Unreachable)?;
-        let mut client = PeerServiceClient::with_interceptor(channel, introduction)
+        let mut client = PeerServiceClient::with_interceptor(channel, interceptor)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        let (out, frames) = mpsc::channel(OUT_FRAMES);
+        let (outgoing, frames) = mpsc::channel(OUTGOING_QUEUE_LEN);
         let opening = client.lane(ReceiverStream::new(frames));
         let responses = match tokio::time::timeout(timeout, opening).await {
             Ok(Ok(response)) => response.into_inner(),
@@ -75,7 +77,7 @@ impl Connection {
             Err(_) => return Err(LaneError::TimedOut),
         };
         let connection = Arc::new(Connection {
-            out,
+            outgoing,
             waiting: Mutex::new(Waiting::default()),
             next: AtomicU64::new(1),
             closed: AtomicBool::new(false),
@@ -118,14 +120,15 @@ impl Connection {
         let request_id = self.next_id();
         let (sender, receiver) = oneshot::channel();
         {
-            let mut waiting = self.lock();
+            let mut waiting = lock(&self.waiting);
             if waiting.closed {
                 return Err(LaneError::Broken);
             }
             waiting.calls.insert(request_id, sender);
         }
-        let _guard = CallGuard(self, request_id);
-        self.send(pb::LaneRequest { group_id: group, stream_epoch: 0, request_id, request: Some(request) }).await?;
+        let _guard = CallGuard { connection: self, request_id };
+        let stream_epoch = SINGLE_CALL_EPOCH;
+        self.send(pb::LaneRequest { group_id: group, stream_epoch, request_id, request: Some(request) }).await?;
         match tokio::time::timeout(self.timeout, receiver).await {
             Ok(Ok(pb::lane_response::Response::Refused(reason))) => Err(LaneError::Refused(reason)),
             Ok(Ok(response)) => Ok(response),
@@ -138,7 +141,7 @@ impl Connection {
     }
 
     pub(crate) async fn send(&self, frame: pb::LaneRequest) -> Result<(), LaneError> {
-        match tokio::time::timeout(self.timeout, self.out.send(frame)).await {
+        match tokio::time::timeout(self.timeout, self.outgoing.send(frame)).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(_)) => Err(LaneError::Broken),
             Err(_) => {
@@ -155,7 +158,7 @@ impl Connection {
     ) -> Result<(Subscription, mpsc::Receiver<pb::LaneResponse>), LaneError> {
         let epoch = self.next_id();
         let (sender, receiver) = mpsc::channel(WINDOW + 1);
-        let mut waiting = self.lock();
+        let mut waiting = lock(&self.waiting);
         if waiting.closed {
             return Err(LaneError::Broken);
         }
@@ -178,15 +181,14 @@ impl Connection {
         }
         self.closed.store(true, Ordering::Release);
         self.ended.notify_waiters();
-        let mut waiting = self.lock();
+        let mut waiting = lock(&self.waiting);
         // Dropping the senders wakes all waiting callers.
         *waiting = Waiting { closed: true, ..Waiting::default() };
     }
 
     fn deliver(&self, response: pb::LaneResponse) {
-        let mut waiting = self.lock();
-        // Epoch 0 marks a single call.
-        if response.stream_epoch == 0 {
+        let mut waiting = lock(&self.waiting);
+        if response.stream_epoch == SINGLE_CALL_EPOCH {
             let caller = waiting.calls.remove(&response.request_id);
             if let (Some(caller), Some(response)) = (caller, response.response) {
                 // The caller may have stopped waiting.
@@ -202,19 +204,16 @@ impl Connection {
             waiting.streams.remove(&key);
         }
     }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Waiting> {
-        // No code under this lock panics half-way through a change.
-        lock(&self.waiting)
-    }
 }
 
-/// Unregisters a call when it finishes or is cancelled.
-struct CallGuard<'a>(&'a Connection, u64);
+struct CallGuard<'a> {
+    connection: &'a Connection,
+    request_id: u64,
+}
 
 impl Drop for CallGuard<'_> {
     fn drop(&mut self) {
-        self.0.lock().calls.remove(&self.1);
+        lock(&self.connection.waiting).calls.remove(&self.request_id);
     }
 }
 
@@ -227,7 +226,6 @@ pub(crate) struct Subscription {
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let key = (self.group, self.epoch);
-        self.connection.lock().streams.remove(&key);
+        lock(&self.connection.waiting).streams.remove(&(self.group, self.epoch));
     }
 }

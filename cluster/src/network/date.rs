@@ -13,61 +13,60 @@ use crate::components::WallClock;
 
 #[derive(Clone)]
 pub struct DateLayer {
-    wall: Arc<dyn WallClock>,
+    clock: Arc<dyn WallClock>,
 }
 
 impl DateLayer {
-    pub fn new(wall: Arc<dyn WallClock>) -> Self {
-        DateLayer { wall }
+    pub fn new(clock: Arc<dyn WallClock>) -> Self {
+        DateLayer { clock }
     }
 }
 
 impl<S> Layer<S> for DateLayer {
-    type Service = Dated<S>;
+    type Service = DateService<S>;
 
-    fn layer(&self, inner: S) -> Dated<S> {
-        Dated { inner, wall: self.wall.clone(), last: None }
+    fn layer(&self, inner: S) -> DateService<S> {
+        DateService { inner, clock: self.clock.clone(), cached: None }
     }
 }
 
 #[derive(Clone)]
-pub struct Dated<S> {
+pub struct DateService<S> {
     inner: S,
-    wall: Arc<dyn WallClock>,
+    clock: Arc<dyn WallClock>,
     /// The Unix second of the last call, and its header.
-    last: Option<(u64, HeaderValue)>,
+    cached: Option<(u64, HeaderValue)>,
 }
 
-impl<S, Q, B> Service<Q> for Dated<S>
+impl<S, Q, B> Service<Q> for DateService<S>
 where
     S: Service<Q, Response = http::Response<B>>,
     S::Future: Unpin,
 {
     type Response = S::Response;
     type Error = S::Error;
-    type Future = Dating<S::Future>;
+    type Future = DateFuture<S::Future>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
         self.inner.poll_ready(cx)
     }
 
     fn call(&mut self, request: Q) -> Self::Future {
-        let now_ms = self.wall.now_ms();
+        let now_ms = self.clock.now_ms();
         let second = now_ms / 1000;
-        if self.last.as_ref().is_none_or(|(last, _)| *last != second) {
-            self.last = HeaderValue::try_from(http_date(now_ms)).ok().map(|date| (second, date));
+        if self.cached.as_ref().is_none_or(|(cached, _)| *cached != second) {
+            self.cached = HeaderValue::try_from(http_date(now_ms)).ok().map(|date| (second, date));
         }
-        Dating { inner: self.inner.call(request), date: self.last.as_ref().map(|(_, date)| date.clone()) }
+        DateFuture { inner: self.inner.call(request), date: self.cached.as_ref().map(|(_, date)| date.clone()) }
     }
 }
 
-/// A response future that adds the `date` header.
-pub struct Dating<F> {
+pub struct DateFuture<F> {
     inner: F,
     date: Option<HeaderValue>,
 }
 
-impl<F, B, E> Future for Dating<F>
+impl<F, B, E> Future for DateFuture<F>
 where
     F: Future<Output = Result<http::Response<B>, E>> + Unpin,
 {
@@ -84,7 +83,6 @@ where
     }
 }
 
-/// Formats a time as RFC 9110 prefers, clamped to `MAX_DATE_MS`.
 fn http_date(unix_ms: u64) -> String {
     let since = Duration::from_millis(unix_ms.min(MAX_DATE_MS));
     httpdate::fmt_http_date(UNIX_EPOCH + since)

@@ -51,7 +51,6 @@ impl Dialer {
         Dialer::new(Arc::new(net), self.timeout)
     }
 
-    /// Connects immediately.
     pub(crate) async fn connect(&self, address: &str) -> Result<Channel, String> {
         let endpoint = self.endpoint();
         let connecting = endpoint.connect_with_connector(self.connector(Address::new(address)));

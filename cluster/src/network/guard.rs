@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::future::{Ready, ready};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -20,14 +20,14 @@ use super::introduction::{FROM_HEADER, RUN_ID_HEADER, TO_HEADER, WRONG_INCARNATI
 use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
 use crate::components::ClientIdentity;
-use crate::data_dir::{DataDir, Identity};
+use crate::data_dir::{DataDir, Identity, NO_INCARNATION};
 use crate::mutex::lock;
 use crate::root::machine::SharedMap;
 
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
-const MEET: &str = "/onsale.cluster.v1.PeerService/Meet";
+const HANDSHAKE_PATH: &str = "/onsale.cluster.v1.PeerService/Meet";
 
-/// Remembers the last call that had this node's ID, but another incarnation ID, which identifies a data directory.
+/// Remembers the last call that had this node's ID, but another incarnation ID.
 #[derive(Default)]
 pub(crate) struct Misaddressed(Mutex<Option<MisaddressedCall>>);
 
@@ -46,8 +46,7 @@ impl Misaddressed {
 
     /// Forgets a call older than `limit`. Peers that still expect another data directory keep calling.
     pub(crate) fn expire(&self, limit: Duration) {
-        let mut last = lock(&self.0);
-        last.take_if(|last| last.at.elapsed() >= limit);
+        lock(&self.0).take_if(|last| last.at.elapsed() >= limit);
     }
 
     fn record(&self, call: MisaddressedCall) {
@@ -74,7 +73,6 @@ pub(crate) struct OtherCaller {
     pub(crate) is_older: bool,
 }
 
-/// The number of most recent processes to track for each identity.
 const RUNS_MAX: usize = 4;
 /// The number of identities to track, which exceeds any cluster's size.
 const IDENTITIES_MAX: usize = 1_024;
@@ -82,7 +80,7 @@ const IDENTITIES_MAX: usize = 1_024;
 impl Callers {
     /// Returns the process, other than `run_id`, that most recently called as `id`.
     pub(crate) fn other(&self, id: Identity, run_id: u64) -> Option<OtherCaller> {
-        let by_id = self.lock();
+        let by_id = lock(&self.0);
         let callers = by_id.get(&id)?;
         let others = callers.iter().filter(|caller| caller.run_id != run_id);
         let other = others.max_by_key(|caller| caller.last_call)?;
@@ -94,7 +92,7 @@ impl Callers {
     }
 
     fn record(&self, id: Identity, run_id: u64) {
-        let mut by_id = self.lock();
+        let mut by_id = lock(&self.0);
         if by_id.len() >= IDENTITIES_MAX && !by_id.contains_key(&id) {
             by_id.pop_first();
         }
@@ -109,37 +107,22 @@ impl Callers {
             }
         }
     }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Identity, Vec<Caller>>> {
-        lock(&self.0)
-    }
 }
 
 #[derive(Clone)]
 pub(crate) struct GuardLayer {
-    secret: PeerSecret,
-    dir: DataDir,
-    misaddressed: Arc<Misaddressed>,
-    callers: Arc<Callers>,
-    fence: Arc<Fence>,
-    map: Arc<SharedMap>,
+    pub(crate) secret: PeerSecret,
+    pub(crate) dir: DataDir,
+    pub(crate) misaddressed: Arc<Misaddressed>,
+    pub(crate) callers: Arc<Callers>,
+    pub(crate) fence: Arc<Fence>,
+    pub(crate) map: Arc<SharedMap>,
 }
 
 impl GuardLayer {
-    pub(crate) fn new(
-        secret: PeerSecret,
-        dir: DataDir,
-        misaddressed: Arc<Misaddressed>,
-        callers: Arc<Callers>,
-        fence: Arc<Fence>,
-        map: Arc<SharedMap>,
-    ) -> Self {
-        GuardLayer { secret, dir, misaddressed, callers, fence, map }
-    }
-
     fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
         let headers = request.headers();
-        let is_handshake = request.uri().path() == MEET;
+        let is_handshake = request.uri().path() == HANDSHAKE_PATH;
         if !self.secret.verify(headers, is_handshake) {
             return Err(Status::unauthenticated("the caller is not authenticated as a peer"));
         }
@@ -170,7 +153,7 @@ impl GuardLayer {
             self.callers.record(from, run);
         }
         // A caller whose membership has no incarnation IDs does not send this header.
-        let to = identity(TO_HEADER).unwrap_or(Identity { node: self.dir.id.node, incarnation: 0 });
+        let to = identity(TO_HEADER).unwrap_or(Identity { node: self.dir.id.node, incarnation: NO_INCARNATION });
         // `planted` enables a deliberate bug in mutation tests.
         let is_addressed = self.dir.matches(to.incarnation) || planted(Bug::NameUnchecked);
         if to.node == self.dir.id.node && is_addressed {

@@ -34,16 +34,16 @@ impl HeartbeatAcks {
         &self,
         leader: NodeId,
         term: Term,
-        read: u64,
+        read_number: u64,
         voters: impl Fn() -> Vec<BTreeSet<NodeId>>,
     ) {
-        let is_proof = |latest: &BTreeMap<NodeId, (Term, u64)>| {
-            let is_fresh = |&(ack_term, heartbeat): &(Term, u64)| ack_term == term && heartbeat > read;
-            let agrees = |node: &&NodeId| **node == leader || latest.get(node).is_some_and(is_fresh);
-            voters().iter().all(|set| 2 * set.iter().filter(agrees).count() > set.len())
+        let has_majorities = |latest: &BTreeMap<NodeId, (Term, u64)>| {
+            let is_fresh = |&(ack_term, heartbeat): &(Term, u64)| ack_term == term && heartbeat > read_number;
+            let has_acked = |node: &&NodeId| **node == leader || latest.get(node).is_some_and(is_fresh);
+            voters().iter().all(|set| 2 * set.iter().filter(has_acked).count() > set.len())
         };
         // `self` holds the sender, so the wait cannot fail.
-        self.latest.subscribe().wait_for(is_proof).await.ok();
+        self.latest.subscribe().wait_for(has_majorities).await.ok();
     }
 }
 

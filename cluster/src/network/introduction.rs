@@ -16,7 +16,6 @@ pub(super) const RUN_ID_HEADER: &str = "x-onsale-run";
 /// The prefix of the error for a request that is addressed to another data directory.
 pub(crate) const WRONG_INCARNATION: &str = "ANOTHER_LIFE";
 
-/// An interceptor that adds this metadata to outgoing requests.
 #[derive(Clone)]
 pub struct IdentityInterceptor {
     secret: PeerSecret,
@@ -27,7 +26,6 @@ pub struct IdentityInterceptor {
 }
 
 impl IdentityInterceptor {
-    /// Creates an interceptor without an addressee.
     pub(crate) fn new(secret: PeerSecret, dir: &DataDir) -> Self {
         IdentityInterceptor {
             secret,

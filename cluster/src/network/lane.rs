@@ -14,7 +14,7 @@ use crate::mutex::lock;
 pub(crate) struct Lane {
     dialer: Dialer,
     address: Address,
-    introduction: IdentityInterceptor,
+    interceptor: IdentityInterceptor,
     dialing: Arc<DialContext>,
     open: Mutex<Option<Arc<Connection>>>,
     /// Held while dialling, so that callers share one attempt.
@@ -31,10 +31,10 @@ impl Lane {
     pub(crate) fn new(
         dialer: Dialer,
         address: Address,
-        introduction: IdentityInterceptor,
+        interceptor: IdentityInterceptor,
         dialing: Arc<DialContext>,
     ) -> Self {
-        Lane { dialer, address, introduction, dialing, open: Mutex::new(None), attempts: tokio::sync::Mutex::default() }
+        Lane { dialer, address, interceptor, dialing, open: Mutex::new(None), attempts: tokio::sync::Mutex::default() }
     }
 
     pub(crate) async fn connection(&self) -> Result<Arc<Connection>, LaneError> {
@@ -50,11 +50,11 @@ impl Lane {
         }
         let dialing = &self.dialing;
         let result =
-            Connection::open(&self.dialer, self.introduction.clone(), &self.address.get(), dialing.timeout).await;
+            Connection::open(&self.dialer, self.interceptor.clone(), &self.address.get(), dialing.timeout).await;
         match result {
             Ok(connection) => {
                 *attempts = Attempts::default();
-                *self.slot() = Some(connection.clone());
+                *lock(&self.open) = Some(connection.clone());
                 Ok(connection)
             }
             Err(failure) => {
@@ -80,23 +80,18 @@ impl Lane {
         Err(failure)
     }
 
-    /// Closes the current connection, if any.
     pub(crate) fn close(&self) {
-        if let Some(open) = self.slot().take() {
+        if let Some(open) = lock(&self.open).take() {
             open.close();
         }
     }
 
     fn current(&self) -> Option<Arc<Connection>> {
-        let mut slot = self.slot();
+        let mut slot = lock(&self.open);
         if slot.as_ref().is_some_and(|open| open.is_closed()) {
             *slot = None;
         }
         slot.clone()
-    }
-
-    fn slot(&self) -> std::sync::MutexGuard<'_, Option<Arc<Connection>>> {
-        lock(&self.open)
     }
 }
 
@@ -137,10 +132,10 @@ mod tests {
         let limit = Duration::from_secs(1);
         let dialer = Dialer::new(net.clone(), limit);
         let dir = DataDir { id: Identity { node: 1, incarnation: 1 }, is_legacy: false, starts: 1, run_id: 1 };
-        let introduction = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
-        let peers = Peers::new(dialer.clone(), introduction.clone(), limit, 1);
+        let interceptor = IdentityInterceptor::new(PeerSecret::new("secret").unwrap(), &dir);
+        let peers = Peers::new(dialer.clone(), interceptor.clone(), limit, 1);
         let address = Address::new("nowhere:1");
-        let lane = Lane::new(dialer, address, introduction, peers.dialing.clone());
+        let lane = Lane::new(dialer, address, interceptor, peers.dialing.clone());
         let started = Instant::now();
         for _ in 0..40 {
             assert!(lane.connection_or_delay().await.is_err());

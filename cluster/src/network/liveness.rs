@@ -3,7 +3,7 @@
 
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 
 use async_trait::async_trait;
@@ -30,7 +30,7 @@ impl Default for Liveness {
 
 impl Liveness {
     pub(crate) fn mark_heard(&self) {
-        let mut heard_at = self.lock();
+        let mut heard_at = lock(&self.heard_at);
         *heard_at = Instant::now();
         if self.is_silent() {
             self.is_silent.send_replace(false);
@@ -39,7 +39,7 @@ impl Liveness {
 
     /// Does nothing if the peer was heard after `since`. Returns whether it has become silent.
     pub(crate) fn mark_silent(&self, since: Instant) -> bool {
-        let heard_at = self.lock();
+        let heard_at = lock(&self.heard_at);
         let is_new = *heard_at <= since && !self.is_silent();
         if is_new {
             self.is_silent.send_replace(true);
@@ -48,7 +48,7 @@ impl Liveness {
     }
 
     pub(crate) fn heard_at(&self) -> Instant {
-        *self.lock()
+        *lock(&self.heard_at)
     }
 
     pub(crate) fn is_silent(&self) -> bool {
@@ -70,10 +70,6 @@ impl Liveness {
             let _ = is_silent.wait_for(|it| *it == wanted).await;
         })
     }
-
-    fn lock(&self) -> MutexGuard<'_, Instant> {
-        lock(&self.heard_at)
-    }
 }
 
 /// What a connection does while its peer is silent.
@@ -83,7 +79,7 @@ pub(crate) enum OnSilence {
     Fail,
 }
 
-/// The network to one peer. Every byte from it counts, so a long message on a slow link is not silence.
+/// The network to one peer. Every byte received counts as a sign of life, so a slow link is not mistaken for silence.
 pub(super) struct WatchedNet {
     pub(super) net: Arc<dyn Net>,
     pub(super) liveness: Arc<Liveness>,
@@ -103,7 +99,7 @@ impl Net for WatchedNet {
             result = self.net.dial(address) => result,
         };
         // A success proves nothing, because the kernel accepts connections for a frozen process.
-        if result.as_ref().is_err_and(is_response) {
+        if result.as_ref().is_err_and(is_sign_of_life) {
             self.liveness.mark_heard();
         }
         let io = WatchedIo { io: result?, liveness: self.liveness.clone(), broken: Some(broken) };
@@ -116,7 +112,7 @@ impl Net for WatchedNet {
 }
 
 /// Returns whether the peer has refused the connection or its TLS handshake. Callers should see that cause.
-fn is_response(error: &io::Error) -> bool {
+fn is_sign_of_life(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionRefused, ConnectionReset, InvalidData, UnexpectedEof};
     matches!(error.kind(), ConnectionRefused | ConnectionReset | InvalidData | UnexpectedEof)
 }
@@ -150,7 +146,7 @@ impl AsyncRead for WatchedIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let poll = Pin::new(&mut self.io).poll_read(cx, buffer);
-        if buffer.filled().len() > before || matches!(&poll, Poll::Ready(Err(error)) if is_response(error)) {
+        if buffer.filled().len() > before || matches!(&poll, Poll::Ready(Err(error)) if is_sign_of_life(error)) {
             self.liveness.mark_heard();
         }
         self.or_broken(cx, poll)

@@ -43,7 +43,7 @@ const WORK_BYTES: usize = 256;
 /// The cap on one entry's work, so that a large seating plan alone does not make a group busy.
 const ENTRY_WORK_MAX: usize = 32;
 /// The idle time after which the work counter is reset.
-const PAUSE: Duration = Duration::from_millis(100);
+const IDLE_RESET: Duration = Duration::from_millis(100);
 
 /// The role of the spare follower. A group has only one, so the others always form a quorum without delay.
 #[derive(Clone)]
@@ -130,7 +130,6 @@ fn work(entry: &Entry) -> usize {
     (1 + payload_bytes(entry) / WORK_BYTES).min(ENTRY_WORK_MAX)
 }
 
-/// Paces the stream of requests for one follower.
 pub(crate) struct Paced<S> {
     requests: futures::stream::Fuse<S>,
     acknowledged: Acknowledged,
@@ -178,7 +177,7 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
             let bytes: usize = request.entries.iter().map(payload_bytes).sum();
             traffic.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
             let now = Instant::now();
-            if now - self.last_entry_at > PAUSE {
+            if now - self.last_entry_at > IDLE_RESET {
                 self.work = 0;
             }
             let added = request.entries.iter().map(work).sum();
@@ -322,7 +321,7 @@ mod tests {
         assert_eq!(follower.wait(request(1, 1, 1)).await, COMMIT_WAIT);
         assert!(follower.sender.try_send(request(1, 1, 1)).is_ok());
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
-        let next = tokio::time::timeout(PAUSE, follower.paced.next());
+        let next = tokio::time::timeout(IDLE_RESET, follower.paced.next());
         assert!(next.await.is_err());
     }
 
@@ -407,7 +406,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn nothing_waits_in_a_quiet_group() {
         let mut follower = Follower::new(&SpareFollower::new(false));
-        sleep(2 * PAUSE).await;
+        sleep(2 * IDLE_RESET).await;
         assert_eq!(follower.wait(request(1, 2, 1)).await, Duration::ZERO);
         assert_eq!(follower.wait(request(2, 2, 2)).await, Duration::ZERO);
     }
@@ -419,7 +418,7 @@ mod tests {
             [(500, 150, Duration::ZERO), (3, 1 << 20, Duration::ZERO), (40, 64 << 10, COMMIT_WAIT)]
         {
             let mut follower = Follower::new(&SpareFollower::new(false));
-            sleep(2 * PAUSE).await;
+            sleep(2 * IDLE_RESET).await;
             for prev in 0..entries {
                 let mut request = request(prev, prev + 1, 1);
                 request.entries[0].payload = EntryPayload::Normal(Payload(vec![0; bytes].into()));

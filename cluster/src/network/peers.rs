@@ -18,7 +18,7 @@ use super::dialer::{Address, Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
 use super::lane::Lane;
 use super::liveness::{Liveness, OnSilence};
-use crate::data_dir::{DataDir, Identity};
+use crate::data_dir::{DataDir, Identity, NO_INCARNATION};
 use crate::mutex::lock;
 
 /// A channel to a peer that adds this node's identity and the shared secret to every request.
@@ -28,7 +28,7 @@ pub type PeerChannel = InterceptedService<Channel, IdentityInterceptor>;
 pub(crate) struct DialContext {
     pub(crate) dialer: Dialer,
     /// Adds this node's identity to requests, without naming the peer that they are meant for.
-    pub(crate) introduction: IdentityInterceptor,
+    pub(crate) interceptor: IdentityInterceptor,
     pub(crate) timeout: Duration,
     rng: Mutex<StdRng>,
 }
@@ -45,13 +45,12 @@ impl DialContext {
 
 pub(crate) struct PeerLink {
     pub(crate) address: Address,
-    pub(crate) introduction: IdentityInterceptor,
+    pub(crate) interceptor: IdentityInterceptor,
     pub(crate) log: Lane,
     pub(crate) control: Lane,
     channel: PeerChannel,
 }
 
-/// The reason why the `Meet` handshake failed.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct HandshakeError(String);
@@ -73,19 +72,26 @@ impl PeerLink {
     }
 }
 
+#[derive(PartialEq)]
+enum AddressSource {
+    Membership,
+    Map,
+}
+
 pub(crate) struct Peers {
     pub(crate) dialing: Arc<DialContext>,
     links: Mutex<BTreeMap<Identity, Arc<PeerLink>>>,
+    /// The peer of each open incoming lane. Its server holds the only strong reference.
     inbound: Mutex<Vec<Weak<NodeId>>>,
     liveness: Mutex<BTreeMap<NodeId, Arc<Liveness>>>,
 }
 
 impl Peers {
-    pub(crate) fn new(dialer: Dialer, introduction: IdentityInterceptor, timeout: Duration, seed: u64) -> Self {
+    pub(crate) fn new(dialer: Dialer, interceptor: IdentityInterceptor, timeout: Duration, seed: u64) -> Self {
         Peers {
             dialing: Arc::new(DialContext {
                 dialer,
-                introduction,
+                interceptor,
                 timeout,
                 rng: Mutex::new(StdRng::seed_from_u64(seed)),
             }),
@@ -96,8 +102,7 @@ impl Peers {
     }
 
     pub(crate) fn liveness(&self, node: NodeId) -> Arc<Liveness> {
-        let mut all = lock(&self.liveness);
-        all.entry(node).or_default().clone()
+        lock(&self.liveness).entry(node).or_default().clone()
     }
 
     /// Records a lane that a peer has opened to this node, until the result is dropped.
@@ -121,18 +126,18 @@ impl Peers {
     /// Returns the link to a peer. `hint` is its address in a Raft membership, which may be outdated and is used only
     /// for a new link.
     pub(crate) fn link(&self, id: Identity, hint: &str) -> Arc<PeerLink> {
-        self.link_to(id, hint, false)
+        self.link_to(id, hint, AddressSource::Membership)
     }
 
     /// Returns the link to a peer at its address in the cluster map, and redirects existing links there.
     pub(crate) fn link_at(&self, id: Identity, address: &str) -> Arc<PeerLink> {
-        self.link_to(id, address, true)
+        self.link_to(id, address, AddressSource::Map)
     }
 
-    fn link_to(&self, id: Identity, address: &str, is_authoritative: bool) -> Arc<PeerLink> {
+    fn link_to(&self, id: Identity, address: &str, source: AddressSource) -> Arc<PeerLink> {
         let mut links = lock(&self.links);
         let address = match links.get(&id) {
-            Some(link) if !is_authoritative || *link.address.get() == address => {
+            Some(link) if source == AddressSource::Membership || *link.address.get() == address => {
                 return link.clone();
             }
             Some(link) => {
@@ -156,18 +161,17 @@ impl Peers {
         liveness.mark_heard();
         let dialer = |on_silence| dialing.dialer.watched(liveness.clone(), on_silence);
         let channel = dialer(OnSilence::Fail).lazy(address.clone());
-        let introduction = match id.incarnation {
-            // The membership predates incarnation IDs.
-            0 => dialing.introduction.clone(),
-            _ => dialing.introduction.to(id),
+        let interceptor = match id.incarnation {
+            NO_INCARNATION => dialing.interceptor.clone(),
+            _ => dialing.interceptor.to(id),
         };
-        let lane = || Lane::new(dialer(OnSilence::Wait), address.clone(), introduction.clone(), dialing.clone());
+        let lane = || Lane::new(dialer(OnSilence::Wait), address.clone(), interceptor.clone(), dialing.clone());
         let link = Arc::new(PeerLink {
             address: address.clone(),
             log: lane(),
             control: lane(),
-            channel: InterceptedService::new(channel, introduction.clone()),
-            introduction,
+            channel: InterceptedService::new(channel, interceptor.clone()),
+            interceptor,
         });
         links.insert(id, link.clone());
         link
@@ -188,8 +192,8 @@ impl Peers {
         let dialing = &self.dialing;
         let handshake = async {
             let channel = dialing.dialer.connect(address).await.map_err(HandshakeError)?;
-            let introduction = dialing.introduction.for_handshake();
-            let mut client = PeerServiceClient::with_interceptor(channel, introduction);
+            let interceptor = dialing.interceptor.for_handshake();
+            let mut client = PeerServiceClient::with_interceptor(channel, interceptor);
             let request = pb::MeetRequest {
                 node_id: own_dir.id.node,
                 incarnation: own_dir.id.incarnation,
@@ -205,7 +209,6 @@ impl Peers {
         }
     }
 
-    /// Closes every lane, for shutdown.
     pub(crate) fn close(&self) {
         let mut links = lock(&self.links);
         for link in links.values() {

@@ -1,6 +1,6 @@
-//! Keeps two followers that stand at the same moment from splitting the vote, which would cost an election timeout.
+//! Keeps two followers that campaign at the same moment from splitting the vote, which would cost an election timeout.
 //!
-//! A replica that has just granted a pre-vote asks for none. If two requests cross, the higher node ID goes on.
+//! A replica that has just granted a pre-vote to another candidate, its *rival*, briefly requests none itself.
 
 use std::sync::Mutex;
 
@@ -17,7 +17,7 @@ pub(crate) struct Rivals {
 
 impl Rivals {
     pub(crate) fn new(heartbeat: Duration) -> Rivals {
-        // This is shorter than a turn in `replica::failover`, so a rival that fails costs nobody their turn.
+        // Shorter than a follower's turn in `replica::failover`, so that a failed rival makes nobody miss theirs.
         Rivals { head_start: heartbeat / 3, granted: Mutex::default() }
     }
 

@@ -1,8 +1,8 @@
 //! The shared secret with which peers authenticate every request.
 //!
 //! A node that has copied its data for a migration is *isolated* from earlier releases until the log level has risen:
-//! neither side accepts the other's calls. To Raft this is a network partition. No copy therefore depends on what
-//! another node did after its own copy, and together they are a state in which the old cluster could have crashed.
+//! neither side accepts the other's calls. To Raft this is a network partition. Each node's copy is therefore
+//! independent of what the others did after making theirs, so together the copies look like a crash of the old cluster.
 
 use onsale_map::level;
 use subtle::ConstantTimeEq;
@@ -19,11 +19,10 @@ const MIGRATION_HEADER: &str = "x-onsale-migration-peer";
 #[derive(Clone)]
 pub(crate) struct PeerSecret {
     value: MetadataValue<Ascii>,
-    /// The cluster's level, on a node that is isolated while that is too low.
+    /// Set on a migrating node, which is isolated until this log level reaches `level::SERVED`.
     isolation: Option<SharedLevel>,
 }
 
-/// The error for a secret that is not a valid header value.
 #[derive(Debug, thiserror::Error)]
 #[error("cluster.secret contains characters that are not allowed in a header: use printable ASCII")]
 pub struct BadSecret;

@@ -46,16 +46,13 @@ pub(crate) async fn send(
     file: SnapshotFile,
 ) -> Result<Vote, SendError> {
     let channel = peers.dialing.dialer.connect(&link.address.get()).await.map_err(SendError::Unreachable)?;
-    let mut client = PeerServiceClient::with_interceptor(channel, link.introduction.clone());
+    let mut client = PeerServiceClient::with_interceptor(channel, link.interceptor.clone());
     let (chunks, stream) = mpsc::channel(CHUNKS_AHEAD);
     let header = pb::SnapshotHeader {
         group_id: group,
         vote: Some(wire::encode_vote(&vote)),
         last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
-        membership: Some(wire::encode_membership(
-            meta.last_membership.log_id().as_ref(),
-            meta.last_membership.membership(),
-        )),
+        membership: Some(wire::encode_stored_membership(&meta.last_membership)),
         snapshot_id: file.name().into(),
         length: file.length(),
         checksum: file.checksum(),

@@ -76,7 +76,7 @@ impl Cluster {
 }
 
 impl Node {
-    /// Returns the `Outlook` part of this node's gossip: its location, and its view of the cluster.
+    /// Returns this node's location and view of the cluster, for gossip.
     pub(crate) fn outlook(&self) -> pb::Outlook {
         pb::Outlook {
             site: self.config.site.clone(),
@@ -98,7 +98,7 @@ impl Node {
             return;
         };
         // A node that still runs an earlier release is silent to this one, and must keep its replicas.
-        if self.is_below_served() {
+        if self.is_level_unserved() {
             return;
         }
         let (now, alive) = (Instant::now(), self.alive());

@@ -10,6 +10,7 @@ use onsale_map::{MapRejection, NodeEntry, NodeId};
 use tokio::time::sleep;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
+use crate::data_dir::NO_INCARNATION;
 
 /// The number of gossip periods between comparisons of the configuration with the map.
 const CHECK_PERIODS: u32 = 2;
@@ -51,8 +52,7 @@ impl Node {
             return Err(format!("node {} answers at {address}, not node {node}", peer.node_id));
         }
         let listed = self.root().and_then(|root| root.member_incarnation(node));
-        // Old memberships record the incarnation ID 0, which matches any.
-        if listed.is_some_and(|incarnation| incarnation != 0 && incarnation != peer.incarnation) {
+        if listed.is_some_and(|incarnation| incarnation != NO_INCARNATION && incarnation != peer.incarnation) {
             return Err(format!(
                 "node {node} runs on another data directory. Use `onsale ctl nodes replace {node} --at {address}`"
             ));
@@ -62,21 +62,20 @@ impl Node {
 
     /// Warns, once for each version of this node's entry, if the map's addresses look outdated.
     pub(super) async fn address_loop(self: Arc<Self>) {
-        let (this, node) = (&self.config.this, self.config.node_id);
+        let (own, node) = (&self.config.this, self.config.node_id);
         let mut checked = None;
-        while !this.peer_address.is_empty() {
+        while !own.peer_address.is_empty() {
             sleep(self.gossip_period() * CHECK_PERIODS).await;
             let entry = self.map().nodes.get(&node).cloned();
             let Some(entry) = entry.filter(|entry| checked.as_ref() != Some(entry)) else {
                 continue;
             };
-            let is_stale = if entry.peer_address == this.peer_address {
+            let is_stale = if entry.peer_address == own.peer_address {
                 // A node that listens on all interfaces is known by one of them.
-                let differs = |recorded: &str, own: &str| {
-                    recorded != own && !own.starts_with("0.0.0.0:") && !own.starts_with("[::]:")
+                let differs = |recorded: &str, ours: &str| {
+                    recorded != ours && !ours.starts_with("0.0.0.0:") && !ours.starts_with("[::]:")
                 };
-                differs(&entry.partner_address, &this.partner_address)
-                    || differs(&entry.http_address, &this.http_address)
+                differs(&entry.partner_address, &own.partner_address) || differs(&entry.http_address, &own.http_address)
             } else {
                 // A different peer address is fine as long as it still reaches this node.
                 self.verify_address(node, &entry.peer_address).await.is_err()
@@ -89,7 +88,7 @@ impl Node {
                     "this node's configured addresses differ from those that the cluster \
                      has recorded. If they have changed, run `onsale ctl nodes set-address \
                      {node} --peer-address {}`",
-                    this.peer_address
+                    own.peer_address
                 );
             }
             checked = Some(entry);

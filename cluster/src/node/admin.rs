@@ -14,7 +14,6 @@ use crate::author;
 use crate::replica::registry::LeaderReport;
 use crate::root::change::ChangeOutcome;
 
-/// The reason why a change to the map failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
 pub enum MapFailure {
     #[error("{0}")]
@@ -27,7 +26,6 @@ pub enum MapFailure {
     Unknown,
 }
 
-/// The reason why an administrative operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminFailure {
     #[error("this node has no replica of group {0}")]

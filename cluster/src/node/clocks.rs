@@ -23,7 +23,7 @@ impl Cluster {
 
     /// Does nothing once the node is stopping.
     pub async fn write_clock_state(&self, text: String) -> io::Result<()> {
-        if *self.inner.stop.borrow() {
+        if self.inner.is_stopping() {
             return Ok(());
         }
         self.inner.snapshots.write_metadata(MetadataFile::Clock, text).await

@@ -1,7 +1,7 @@
 //! The placement controller, which runs on the root group's leader. It writes the initial map, and then executes the
 //! planner's steps. It persists nothing, so a new leader continues from the map alone.
 //!
-//! The *founders* are a new cluster's configured nodes, and the *log level* is the version of the log's format.
+//! The *founders* are a new cluster's configured nodes
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::placement::{Step, plan};
 use crate::root::change::ChangeOutcome;
 
 /// The number of gossip periods to wait for a leadership transfer before planning again.
-const MOVE_PERIODS: u32 = 8;
+const TRANSFER_PERIODS: u32 = 8;
 
 /// The number of gossip periods for which a new cluster delays its first groups if a founder does not respond.
 const FOUNDERS_PERIODS: u32 = 40;
@@ -30,7 +30,6 @@ struct Controller {
     absence: AbsenceTracker,
 }
 
-/// A leadership transfer in progress.
 #[derive(Clone, Copy)]
 struct Transfer {
     group: GroupId,
@@ -100,7 +99,7 @@ impl Node {
         // Plan nothing new until the last leadership transfer has finished or timed out.
         if let Some(Transfer { group, to, since }) = state.transfer {
             let leader = observed.groups.get(&group).map(|it| it.leader);
-            if leader != Some(to) && since.elapsed() < self.gossip_period() * MOVE_PERIODS {
+            if leader != Some(to) && since.elapsed() < self.gossip_period() * TRANSFER_PERIODS {
                 return;
             }
             state.transfer = None;

@@ -13,6 +13,7 @@ use onsale_map::NodeId;
 use tokio::time::Instant;
 
 use super::{Node, StartFailure};
+use crate::data_dir::NO_INCARNATION;
 use crate::replica::ReplicaState;
 
 /// A process that has just exited looks like one that still runs. A node that finds one therefore waits this many
@@ -25,8 +26,7 @@ impl Node {
         let acknowledged = self.replicas.all().into_iter().filter_map(|(group, replica)| {
             let status = replica.status();
             let listed = replica.member_incarnation(node)?;
-            // Memberships from before incarnation IDs record 0, which matches any directory.
-            let is_same_dir = listed == incarnation || listed == 0;
+            let is_same_dir = listed == incarnation || listed == NO_INCARNATION;
             let index = status.last_log.saturating_sub(*status.lag.get(&node)?);
             let leads = status.state == ReplicaState::Leader;
             (leads && is_same_dir && index > 0).then_some(pb::Acknowledged { group_id: group, index })

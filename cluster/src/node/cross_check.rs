@@ -41,7 +41,6 @@ pub enum DigestStatus {
 }
 
 impl DigestStatus {
-    /// Returns whether the replica must not run.
     pub fn is_stopped(self) -> bool {
         matches!(self, DigestStatus::Stopped | DigestStatus::Rebuilding)
     }
@@ -63,8 +62,8 @@ struct State {
 /// A peer's reported digests for one group, by log index.
 #[derive(Default)]
 struct PeerDigests {
-    /// Identifies one run of the peer's replica. Digests from an earlier run are discarded.
-    incarnation: u64,
+    /// Identifies one run of the peer's replica, and is sent as `incarnation`. An earlier run's digests are discarded.
+    run_id: u64,
     digests: BTreeMap<u64, u64>,
     rebuilding: bool,
 }
@@ -78,12 +77,11 @@ impl CrossCheck {
     }
 
     pub(crate) fn statuses(&self) -> BTreeMap<GroupId, DigestStatus> {
-        self.lock().statuses.clone()
+        lock(&self.inner).statuses.clone()
     }
 
-    /// Returns whether the local replica must not run.
     pub(crate) fn is_stopped(&self, group: GroupId) -> bool {
-        let status = self.lock().statuses.get(&group).copied();
+        let status = lock(&self.inner).statuses.get(&group).copied();
         status.is_some_and(DigestStatus::is_stopped)
     }
 
@@ -91,21 +89,21 @@ impl CrossCheck {
     pub(crate) fn report(&self, replicas: &Replicas, known: &[pb::KnownDigests]) -> Vec<pb::GroupDigests> {
         let running = replicas.all().into_iter().map(|(group, replica)| {
             let digests = replica.digests();
-            let incarnation = digests.incarnation();
-            // The peer's position counts only if it refers to this run (`incarnation`) of the replica.
-            let known = known.iter().find(|known| known.group_id == group && known.incarnation == incarnation);
+            let run_id = digests.run_id;
+            // The peer's position counts only if it refers to this run of the replica.
+            let known = known.iter().find(|known| known.group_id == group && known.incarnation == run_id);
             let fresh = match known {
                 Some(known) => digests.after(known.index),
                 None => digests.all(),
             };
             pb::GroupDigests {
                 group_id: group,
-                incarnation,
+                incarnation: run_id,
                 digests: fresh.into_iter().map(|(index, digest)| pb::Digest { index, digest }).collect(),
                 rebuilding: false,
             }
         });
-        let state = self.lock();
+        let state = lock(&self.inner);
         let rebuilding = state.rebuilding.keys().map(|group| pb::GroupDigests {
             group_id: *group,
             rebuilding: true,
@@ -116,13 +114,13 @@ impl CrossCheck {
 
     /// Returns the latest digests received from a peer, so that it does not have to repeat them.
     fn latest_from(&self, node: NodeId) -> Vec<pb::KnownDigests> {
-        let state = self.lock();
+        let state = lock(&self.inner);
         let groups = state.peers.get(&node).into_iter().flatten();
         groups
             .filter_map(|(group, peer)| {
                 Some(pb::KnownDigests {
                     group_id: *group,
-                    incarnation: peer.incarnation,
+                    incarnation: peer.run_id,
                     index: *peer.digests.last_key_value()?.0,
                 })
             })
@@ -130,14 +128,14 @@ impl CrossCheck {
     }
 
     fn record(&self, node: NodeId, groups: Vec<pb::GroupDigests>, digests_max: usize) {
-        let mut state = self.lock();
+        let mut state = lock(&self.inner);
         let by_group = state.peers.entry(node).or_default();
         // A replica that is missing from the report no longer runs, so its digests no longer count.
         by_group.retain(|group, _| groups.iter().any(|report| report.group_id == *group));
         for report in groups {
             let peer = by_group.entry(report.group_id).or_default();
-            if peer.incarnation != report.incarnation {
-                *peer = PeerDigests { incarnation: report.incarnation, ..PeerDigests::default() };
+            if peer.run_id != report.incarnation {
+                *peer = PeerDigests { run_id: report.incarnation, ..PeerDigests::default() };
             }
             peer.rebuilding = report.rebuilding;
             peer.digests.extend(report.digests.into_iter().map(|digest| (digest.index, digest.digest)));
@@ -147,44 +145,40 @@ impl CrossCheck {
         }
     }
 
-    /// Forgets the nodes that have left the map.
     pub(super) fn retain(&self, nodes: &[NodeId]) {
-        self.lock().peers.retain(|node, _| nodes.contains(node));
+        lock(&self.inner).peers.retain(|node, _| nodes.contains(node));
     }
 
     /// Returns the peers whose replica of a group waits to be removed for a rebuild.
     pub(crate) fn rebuilding(&self, group: GroupId) -> BTreeSet<NodeId> {
-        let state = self.lock();
-        let nodes = state.peers.iter().filter(|(_, groups)| {
-            let peer = groups.get(&group);
-            peer.is_some_and(|peer| peer.rebuilding)
-        });
+        let state = lock(&self.inner);
+        let nodes = state.peers.iter().filter(|(_, groups)| groups.get(&group).is_some_and(|peer| peer.rebuilding));
         nodes.map(|(node, _)| *node).collect()
     }
 
     /// Returns the stopped local replicas, each with the time at which its rebuild was requested, if it was.
     fn stopped_here(&self) -> Vec<(GroupId, Option<Instant>)> {
-        let state = self.lock();
+        let state = lock(&self.inner);
         let stopped = state.statuses.iter().filter(|(_, it)| it.is_stopped());
         stopped.map(|(group, _)| (*group, state.rebuilding.get(group).copied())).collect()
     }
 
     pub(crate) fn rebuild(&self, group: GroupId) {
-        let mut state = self.lock();
+        let mut state = lock(&self.inner);
         state.rebuilding.entry(group).or_insert_with(Instant::now);
         state.statuses.insert(group, DigestStatus::Rebuilding);
     }
 
     /// Records that a stopped replica's log and snapshots were deleted, so that a new replica may start.
     pub(crate) fn clear(&self, group: GroupId) {
-        let mut state = self.lock();
+        let mut state = lock(&self.inner);
         state.rebuilding.remove(&group);
         state.statuses.remove(&group);
     }
 
     /// Records a verdict, and returns whether the replica must stop.
     fn apply_verdict(&self, group: GroupId, verdict: Verdict) -> bool {
-        let mut state = self.lock();
+        let mut state = lock(&self.inner);
         let before = state.statuses.get(&group).copied();
         let status = match verdict {
             Verdict::Unknown => return false,
@@ -223,39 +217,34 @@ impl CrossCheck {
     }
 
     fn verdict(&self, node: NodeId, group: GroupId, voters: &BTreeSet<NodeId>, own: &BTreeMap<u64, u64>) -> Verdict {
-        let state = self.lock();
+        let state = lock(&self.inner);
         let peers = state.peers.iter().filter_map(|(peer, groups)| {
             let reported = groups.get(&group)?;
             Some((*peer, &reported.digests))
         });
         verdict(node, voters, own, &peers.collect_map())
     }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        lock(&self.inner)
-    }
 }
 
 impl Node {
     /// Takes a digest of each group that has applied nothing since the last round. All its replicas are then at the
-    /// same index, and can be compared. `before` carries each group's applied index from one round to the next.
-    pub(super) async fn digest_idle_groups(&self, round: u64, before: &mut BTreeMap<GroupId, u64>) {
+    /// same index, and can be compared.
+    pub(super) async fn digest_idle_groups(&self, round: u64, last_applied: &mut BTreeMap<GroupId, u64>) {
         let root_rounds = 1 + self.map().sales.len() / EVENTS_PER_ROUND;
-        let mut now = BTreeMap::new();
+        let mut now_applied = BTreeMap::new();
         for (group, replica) in self.replicas.all() {
             let applied = replica.status().applied;
-            now.insert(group, applied);
-            let is_idle = before.get(&group) == Some(&applied);
+            now_applied.insert(group, applied);
+            let is_idle = last_applied.get(&group) == Some(&applied);
             let is_due = group != ROOT_GROUP || round.is_multiple_of(root_rounds as u64);
             if is_idle && is_due && !replica.digests().has(applied) {
                 // If the digest times out, the replica's actors are still busy.
                 timeout(self.config.heartbeat(), replica.request_digest()).await.ok();
             }
         }
-        *before = now;
+        *last_applied = now_applied;
     }
 
-    /// Polls a peer for its gossip and digests.
     pub(super) async fn poll_with_digests(&self, node: NodeId) {
         let request = pb::ListDigestsRequest { known: self.digest_check.latest_from(node) };
         if let Some(response) = self.poll_peer(node, Some(request)).await {
@@ -263,7 +252,6 @@ impl Node {
         }
     }
 
-    /// Stops the local replicas that differ from a majority.
     pub(super) async fn stop_diverged(&self) {
         for (group, replica) in self.replicas.all() {
             let voters = replica.status().voters;

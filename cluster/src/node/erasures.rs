@@ -38,7 +38,7 @@ struct State {
     erased: Indexes,
     scrubbed: Indexes,
     /// The groups that started a new replica on this node during the current scrub.
-    arrived: BTreeSet<GroupId>,
+    restarted_groups: BTreeSet<GroupId>,
     /// The progress that each peer reported last.
     peers: BTreeMap<NodeId, Indexes>,
 }
@@ -94,22 +94,21 @@ impl Erasures {
         state.erased = state.scrubbed.clone();
     }
 
-    /// Returns the erasures that this node has not scrubbed, and begins to watch for groups that arrive.
+    /// Returns the erasures that this node has not scrubbed, and starts tracking the replicas that start from now on.
     pub(super) fn prepare_scrub(&self) -> Indexes {
         let mut state = self.lock();
-        state.arrived.clear();
+        state.restarted_groups.clear();
         let mut pending = state.erased.clone();
         pending.retain(|group, index| !covers(&state.scrubbed, *group, *index));
         pending
     }
 
-    /// Records a finished scrub.
     pub(super) async fn finish_scrub(&self, mut done: Indexes) -> io::Result<()> {
         let _writing = self.writing.lock().await;
         let mut scrubbed = {
             let state = self.lock();
             // A replica that started during the scrub may have received the erased data again.
-            done.retain(|group, _| !state.arrived.contains(group));
+            done.retain(|group, _| !state.restarted_groups.contains(group));
             state.scrubbed.clone()
         };
         scrubbed.extend(done);
@@ -122,7 +121,7 @@ impl Erasures {
         let _writing = self.writing.lock().await;
         let mut scrubbed = {
             let mut state = self.lock();
-            state.arrived.insert(group);
+            state.restarted_groups.insert(group);
             state.scrubbed.clone()
         };
         match scrubbed.remove(&group) {
@@ -160,11 +159,11 @@ impl Cluster {
 
     /// Returns which nodes have scrubbed up to these erasures, according to their latest reports.
     pub fn scrub_report(&self, erasures: &Indexes) -> ScrubReport {
-        let (map, none) = (self.map(), Indexes::new());
+        let (map, no_progress) = (self.map(), Indexes::new());
         let state = self.inner.erasures.lock();
         let (scrubbed, pending) = map.nodes.keys().partition(|node| {
             let scrubbed =
-                if **node == self.node_id() { &state.scrubbed } else { state.peers.get(node).unwrap_or(&none) };
+                if **node == self.node_id() { &state.scrubbed } else { state.peers.get(node).unwrap_or(&no_progress) };
             erasures.iter().all(|(group, index)| covers(scrubbed, *group, *index))
         });
         ScrubReport { scrubbed, pending }

@@ -18,7 +18,7 @@ pub(super) const EXPELLED_MESSAGE: &str = "a forced takeover, a recovery or a re
     cluster with an empty directory";
 
 /// The number of gossip periods between notifications to the expelled nodes.
-const CALL_PERIODS: u32 = 4;
+const NOTIFY_PERIODS: u32 = 4;
 
 impl Node {
     /// Refuses the first start of a restored directory while the original cluster runs. The restore may be a mistake,
@@ -42,7 +42,7 @@ impl Node {
 
     pub(super) async fn expulsion_loop(self: Arc<Self>) {
         loop {
-            sleep(self.gossip_period() * CALL_PERIODS).await;
+            sleep(self.gossip_period() * NOTIFY_PERIODS).await;
             let map = self.map();
             // A node that joined after the takeover knows of it from the map alone.
             if let Err(error) = self.fence.extend(&map.fencing).await {

@@ -32,7 +32,6 @@ pub(super) struct Gossip {
     metrics: ClusterMetrics,
 }
 
-/// A peer's latest response.
 struct LastReport {
     /// When the request was sent. Nothing in the response is older.
     polled_at: Instant,
@@ -43,15 +42,13 @@ struct LastReport {
     disk_full: bool,
     /// The groups that the peer would lead if asked now.
     electable: BTreeSet<GroupId>,
-    /// The highest version of the replicated log's rules (log level) that the peer supports.
-    max_level: Level,
+    max_log_level: Level,
     allows_migration: bool,
     /// The peer's location and view of the cluster. It is missing while the peer stops.
     outlook: Option<pb::Outlook>,
 }
 
 impl LastReport {
-    /// Returns the peers that the sender cannot reach.
     fn silent(&self) -> &[NodeId] {
         self.outlook.as_ref().map_or(&[], |it| it.silent.as_slice())
     }
@@ -86,7 +83,6 @@ impl Gossip {
         claims.max().map(|(_, node)| node)
     }
 
-    /// Returns the peers that last reported a full disk.
     pub(super) fn peers_with_full_disk(&self) -> BTreeSet<NodeId> {
         let reports = self.lock();
         let full = reports.iter().filter(|(_, report)| report.disk_full);
@@ -97,7 +93,7 @@ impl Gossip {
     pub(super) fn max_log_levels(&self, since: Instant) -> BTreeMap<NodeId, Level> {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
-        fresh.map(|(node, it)| (*node, it.max_level)).collect_map()
+        fresh.map(|(node, it)| (*node, it.max_log_level)).collect_map()
     }
 
     /// Returns, for each peer that was polled after `since`, whether it lets a migration raise the log level.
@@ -125,7 +121,6 @@ impl Gossip {
         reports.iter().filter_map(|(node, it)| Some((*node, (it.polled_at, it.outlook.clone()?)))).collect_map()
     }
 
-    /// Returns the peers that did not answer the last request.
     pub(super) fn silent_peers(&self) -> BTreeSet<NodeId> {
         lock(&self.silent).clone()
     }
@@ -189,6 +184,13 @@ impl Node {
         let reports = self.gossip.lock();
         let recent = reports.iter().filter(|(_, it)| it.received_at.elapsed() < limit).map(|(node, _)| *node);
         recent.chain([self.config.node_id]).collect()
+    }
+
+    /// Returns the latest outlook of each peer that has responded recently.
+    pub(super) fn live_outlooks(&self) -> impl Iterator<Item = (NodeId, pb::Outlook)> + use<> {
+        let alive = self.alive();
+        let outlooks = self.gossip.outlooks().into_iter();
+        outlooks.filter(move |(node, _)| alive.contains(node)).map(|(node, (_polled_at, outlook))| (node, outlook))
     }
 
     /// Summarises the reports for the placement planner.
@@ -255,10 +257,8 @@ impl Node {
                 self.transfer_to_better_peers(&reachability).await;
             }
             self.gossip.metrics.set_absent_nodes(self.map().absent().count());
-            let reduced = self.underreplicated_groups().len();
-            self.gossip.metrics.set_underreplicated_groups(reduced);
-            // On a standby, this updates the replication lag.
-            self.measure_completeness().await;
+            self.gossip.metrics.set_underreplicated_groups(self.underreplicated_groups().len());
+            self.measure_standby_progress().await;
         }
     }
 
@@ -344,11 +344,11 @@ impl Node {
                 polled_at,
                 received_at,
                 wall_ms: super::clocks::estimate_ms(clock.wall_ms, received_at - polled_at),
-                leads: reply.groups.into_iter().map(led_from_proto).collect(),
+                leads: reply.groups.into_iter().map(decode_leader_report).collect(),
                 disk_full: reply.disk_full,
                 outlook: reply.outlook,
                 electable: reply.able.into_iter().flat_map(|it| it.groups).collect(),
-                max_level: reply.highest_log_level,
+                max_log_level: reply.highest_log_level,
                 allows_migration: reply.allows_migration,
             };
             Ok::<_, tonic::Status>((report, reply.digests))
@@ -367,7 +367,7 @@ impl Node {
     }
 }
 
-fn led_from_proto(leadership: pb::LedGroup) -> LeaderReport {
+fn decode_leader_report(leadership: pb::LedGroup) -> LeaderReport {
     LeaderReport {
         group: leadership.group_id,
         term: leadership.term,
@@ -395,7 +395,7 @@ mod tests {
             leads: Vec::new(),
             disk_full: false,
             electable: BTreeSet::new(),
-            max_level: 1,
+            max_log_level: 1,
             allows_migration: true,
             outlook: None,
         };

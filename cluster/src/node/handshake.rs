@@ -23,7 +23,6 @@ use crate::replica::{MembersFailure, Replica};
 use crate::types::Peer;
 use crate::wire;
 
-/// The reason why a running node is excluded from the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Exclusion {
     #[error(
@@ -48,7 +47,6 @@ pub enum Exclusion {
 }
 
 impl Node {
-    /// Returns the reason why this node is excluded, if it is.
     pub(super) fn exclusion(&self) -> Option<Exclusion> {
         let node = self.config.node_id;
         let root = self.root()?;
@@ -71,7 +69,6 @@ impl Node {
         root.member_incarnation(caller.node).is_none().then_some(Exclusion::OtherCluster { node })
     }
 
-    /// Builds the response to a peer's handshake.
     pub(crate) fn handshake_response(&self, request: &pb::MeetRequest) -> pb::MeetResponse {
         let caller = Identity { node: request.node_id, incarnation: request.incarnation };
         // Another process that has called with the same identity.
@@ -146,14 +143,14 @@ impl Node {
     /// Runs one round of bootstrapping. The error says what the node is waiting for.
     async fn try_bootstrap(&self) -> Result<(), String> {
         let founders = &self.config.founders;
-        let this = self.config.node_id;
-        let others = founders.iter().filter(|founder| founder.id != this);
+        let own_id = self.config.node_id;
+        let others = founders.iter().filter(|founder| founder.id != own_id);
         let responses = join_all(others.map(|founder| async move {
             let response = self.peers.handshake(&founder.peer_address, &self.dir).await;
             (founder, response)
         }));
         let mut incarnations = BTreeMap::new();
-        incarnations.insert(this, self.dir.id.incarnation);
+        incarnations.insert(own_id, self.dir.id.incarnation);
         let mut missing = Vec::new();
         for (founder, response) in responses.await {
             let (id, peer_address) = (&founder.id, &founder.peer_address);
@@ -175,7 +172,7 @@ impl Node {
             ));
         }
         // Only the founder with the lowest ID creates the cluster.
-        if founders.iter().map(|founder| founder.id).min() != Some(this) {
+        if founders.iter().map(|founder| founder.id).min() != Some(own_id) {
             return Ok(());
         }
         self.bootstrap(&incarnations).await.map_err(|failure| format!("cannot create the cluster: {failure}"))
@@ -217,25 +214,25 @@ impl Node {
         root.initialize(members.collect_map()).await
     }
 
-    /// Finds out whether the cluster has removed this node. Its own log may end before the removal, so it asks the others
-    /// whenever no leader of the root group lists it.
+    /// Finds out whether the cluster has removed this node. Its own log may end before the removal, so it asks the
+    /// others whenever no leader of the root group lists it.
     async fn detect_removal(&self, root: &dyn Replica) {
-        let this = self.config.node_id;
+        let own_id = self.config.node_id;
         let since = Instant::now().checked_sub(self.gossip_period() * RECENT_PERIODS);
         let report = self.gossip.leader_report(ROOT_GROUP, since);
-        if self.leads_root() || report.is_some_and(|(_, report)| report.lists(this)) {
+        if self.leads_root() || report.is_some_and(|(_, report)| report.lists(own_id)) {
             return self.is_removed.store(false, Ordering::Release);
         }
         if self.is_removed.load(Ordering::Acquire) {
             return;
         }
-        // `members_at` is a membership's log ID. Only a peer whose membership is at least as new can prove the removal.
-        let own_at = root.membership_log_id();
+        // Only a peer whose membership is at least as new can prove the removal.
+        let own_membership_id = root.membership_log_id();
         // `known_incarnation` is this node's incarnation ID in the peer's committed membership, or `None` if it is not
         // listed.
         let omits_this_node = |peer: &pb::MeetResponse| {
-            let peer_at = peer.members_at.map(wire::decode_log_id);
-            peer.known_incarnation.is_none() && peer_at.is_some() && peer_at >= own_at
+            let peer_membership_id = peer.members_at.map(wire::decode_log_id);
+            peer.known_incarnation.is_none() && peer_membership_id.is_some() && peer_membership_id >= own_membership_id
         };
         let responses = self.handshake_with_members().await;
         let is_removed = responses.iter().any(omits_this_node);
@@ -244,15 +241,15 @@ impl Node {
 
     /// Halts the process if its data directory was replaced while it was down, since no peer will call it again.
     async fn detect_replacement(&self, root: &dyn Replica) {
-        let this = self.config.node_id;
-        let own_at = root.membership_log_id();
+        let own_id = self.config.node_id;
+        let own_membership_id = root.membership_log_id();
         for peer in self.handshake_with_members().await {
             // A lagging peer may know an older data directory, which is harmless.
-            let is_newer = peer.members_at.map(wire::decode_log_id) > own_at;
+            let is_newer = peer.members_at.map(wire::decode_log_id) > own_membership_id;
             let knows_another = peer.known_incarnation.is_some_and(|incarnation| !self.dir.matches(incarnation));
             if knows_another && is_newer {
                 let reason = format!(
-                    "this data directory was replaced: the cluster knows node {this} by a \
+                    "this data directory was replaced: the cluster knows node {own_id} by a \
                      newer one. It is no longer needed, so delete it"
                 );
                 return self.components.halt.halt(&reason);

@@ -11,11 +11,11 @@ use onsale_map::{GroupId, NodeId, Term};
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
+use crate::data_dir::NO_INCARNATION;
 use crate::machine::{ByteStream, Committed};
 use crate::mutex::lock;
 use crate::types::{EntryPayload, Payload};
 
-/// The result of reading a group's log from an index.
 #[derive(Debug)]
 pub enum LogPiece {
     /// The index has not been applied yet.
@@ -30,7 +30,8 @@ impl Cluster {
     /// Reads committed entries of the local replica from an index on: about `bytes_max` of them, and at least one.
     pub async fn read_committed(&self, group: GroupId, from: u64, bytes_max: usize) -> io::Result<LogPiece> {
         let inner = &self.inner;
-        let replica = inner.replicas.get(group).ok_or_else(|| no_replica(group))?;
+        let replica = inner.replicas.get(group);
+        let replica = replica.ok_or_else(|| io::Error::other(format!("this node has no replica of group {group}")))?;
         let applied = replica.status().applied;
         if applied == 0 || from > applied {
             return Ok(LogPiece::Nothing);
@@ -99,19 +100,15 @@ impl Cluster {
             ids.extend(members.filter_map(|node| Some((*node, root.committed_incarnation(*node)?))));
         }
         // Memberships from the first release have no incarnation IDs, so ask those nodes.
-        if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
+        if ids.iter().any(|(_, incarnation)| *incarnation == NO_INCARNATION) {
             let responses = inner.components.enter(inner.handshake_with_members()).await;
             // `known_incarnation` is set if the peer knows this node as a member.
             let members = responses.iter().filter(|it| it.known_incarnation.is_some());
             ids.extend(members.map(|it| (it.node_id, it.incarnation)));
         }
-        ids.retain(|(_, incarnation)| *incarnation != 0);
+        ids.retain(|(_, incarnation)| *incarnation != NO_INCARNATION);
         ids
     }
-}
-
-fn no_replica(group: GroupId) -> io::Error {
-    io::Error::other(format!("this node has no replica of group {group}"))
 }
 
 /// Tracks, for each group, which entries have waited long enough to be purged.
@@ -142,9 +139,9 @@ impl PurgeDelay {
 impl Node {
     /// Returns the index, at most `upto`, up to which a group's log may be purged now.
     pub(super) fn purgeable(&self, group: GroupId, upto: u64, applied: u64) -> u64 {
-        let patience_s = self.map().active_backup().map_or(0, |it| it.patience_s);
+        let backup_delay_s = self.map().active_backup().map_or(0, |it| it.patience_s);
         let delay = match self.config.purge_delay_ms {
-            0 => Duration::from_secs(patience_s.into()),
+            0 => Duration::from_secs(backup_delay_s.into()),
             delay_ms => Duration::from_millis(delay_ms),
         };
         if delay.is_zero() {

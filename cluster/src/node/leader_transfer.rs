@@ -14,7 +14,6 @@ use super::{Node, Replica};
 use crate::replica::{GroupStatus, PREPARE_TIMEOUT, ReplicaState, TransferRefused};
 
 impl Node {
-    /// Returns whether a peer answers now.
     pub(super) async fn is_reachable(&self, node: NodeId) -> bool {
         node == self.config.node_id || self.fetch_report(node).await.is_ok()
     }
@@ -46,7 +45,6 @@ impl Node {
         }
     }
 
-    /// Asks `leader` to transfer a group's leadership to the node `to`.
     pub(super) async fn request_transfer(
         &self,
         leader: NodeId,
@@ -80,8 +78,8 @@ impl Node {
 
     /// Transfers all leaderships away from this node, and gives up after the time that an election would take.
     ///
-    /// It waits for no machine, because the disk may be stuck, and one group would use up the time of all. A graceful
-    /// shutdown has made its planned transfers before.
+    /// It skips `Machine::prepare_transfer`, because the disk may be stuck, and one group would then use up the whole
+    /// timeout. A graceful shutdown has already made its planned transfers.
     pub(super) async fn transfer_all(&self) {
         let transfers = async {
             let mut started = BTreeSet::new();
@@ -90,7 +88,7 @@ impl Node {
                 if remaining.is_empty() {
                     return;
                 }
-                for (replica, status) in remaining {
+                for (status, replica) in remaining {
                     if !started.contains(&status.group) && self.try_transfer(&*replica, &status).await {
                         started.insert(status.group);
                     }
@@ -103,7 +101,7 @@ impl Node {
 
     /// Transfers each group that is led here to a better connected voter, if there is one.
     pub(super) async fn transfer_to_better_peers(&self, reachability: &Reachability) {
-        for (replica, status) in self.transferable() {
+        for (status, replica) in self.transferable() {
             let group = status.group;
             // Skip a group whose membership is changing, or that was already transferred: openraft reports this node as
             // the leader until its successor contacts it.
@@ -123,15 +121,10 @@ impl Node {
     }
 
     /// Returns the groups that this node leads and that have another voter.
-    fn transferable(&self) -> Vec<(Arc<dyn Replica>, GroupStatus)> {
-        let all = self.replicas.all().into_iter();
-        all.map(|(_, replica)| (replica.status(), replica))
-            .filter(|(status, _)| {
-                let others = status.voters.iter().any(|voter| *voter != self.config.node_id);
-                status.state == ReplicaState::Leader && others
-            })
-            .map(|(status, replica)| (replica, status))
-            .collect()
+    fn transferable(&self) -> Vec<(GroupStatus, Arc<dyn Replica>)> {
+        let all = self.replicas.all().into_iter().map(|(_, replica)| (replica.status(), replica));
+        let has_other_voter = |status: &GroupStatus| status.voters.iter().any(|voter| *voter != self.config.node_id);
+        all.filter(|(status, _)| status.state == ReplicaState::Leader && has_other_voter(status)).collect()
     }
 
     /// Starts a transfer to the best candidate that is ready, and returns whether there was one.

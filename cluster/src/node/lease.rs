@@ -1,8 +1,8 @@
-//! Decides whether this node's history is the one that may sell.
+//! Decides whether this node may sell, so that a cluster stops once a restore or a takeover has replaced it.
 //!
-//! Every node reads the witness's fence before its first sale, and then every few seconds. A node that the fence names
-//! stops for good. A node that cannot read it sells, unless the cluster also has a standby site, which may take over.
-//! Such a node needs a *lease*, which runs from the start of the last request that either of these has answered:
+//! The *witness* is the backup store. Every node reads its fence before the first sale, and then every few seconds. A
+//! node that the fence names stops for good. A node that cannot read it sells, unless the cluster has a standby site,
+//! which may take over. Such a node needs a *lease*, which runs from the start of the last request answered by either:
 //!
 //! - the witness, if it had no fence against this node;
 //! - a majority of the standbys. Any answer to a poll counts, because a takeover makes them refuse this node's calls.
@@ -29,8 +29,8 @@ use crate::witness::{Succession, Witness};
 
 /// The number of times that the witness is read during one lease.
 const CHECKS_PER_LEASE: u32 = 8;
-/// A node that starts waits for the witness for one part in this many of a lease.
-const FIRST_CHECK_PARTS: u32 = 3;
+/// At startup, a node waits for the witness for the lease's duration divided by this.
+const FIRST_CHECK_DIVISOR: u32 = 3;
 
 pub(super) struct Lease {
     pub(super) permit: Arc<Permit>,
@@ -41,13 +41,14 @@ pub(super) struct Lease {
 
 #[derive(Default)]
 struct State {
-    /// When the application first said whether there is a witness.
-    named_at: Option<Instant>,
+    /// The time of the first call of `Cluster::set_witness`.
+    configured_at: Option<Instant>,
     /// Whether a request to the witness has ended, with any result.
-    has_asked: bool,
+    has_queried_witness: bool,
+    /// Whether the check at startup is over.
     is_checked: bool,
     is_replaced: bool,
-    until: Option<Instant>,
+    expires_at: Option<Instant>,
 }
 
 impl Lease {
@@ -73,10 +74,9 @@ impl Lease {
         self.lock().is_replaced
     }
 
-    /// Returns the rest of the lease, rounded down.
     pub(super) fn left_ms(&self) -> u64 {
         let state = self.lock();
-        let until = state.until.filter(|_| !state.is_replaced);
+        let until = state.expires_at.filter(|_| !state.is_replaced);
         until.map_or(0, |until| until.saturating_duration_since(Instant::now()).as_millis() as u64)
     }
 
@@ -86,11 +86,11 @@ impl Lease {
 }
 
 impl Cluster {
-    /// Names the witness, or says that there is none. With `Config::awaits_witness`, nothing sells before the first call.
+    /// Sets the witness, or its absence. With `Config::awaits_witness`, nothing sells before the first call.
     pub fn set_witness(&self, witness: Option<Arc<dyn Witness>>) {
         let lease = &self.inner.lease;
         lease.witness.send_replace(witness);
-        lease.lock().named_at.get_or_insert_with(Instant::now);
+        lease.lock().configured_at.get_or_insert_with(Instant::now);
         if self.inner.config.awaits_witness {
             self.inner.decide_permit();
         }
@@ -101,7 +101,6 @@ impl Cluster {
         self.inner.lease.permit.stop()
     }
 
-    /// Subscribes to `sales_stop`.
     pub fn watch_sales_stop(&self) -> watch::Receiver<Option<SalesStop>> {
         self.inner.lease.permit.watch()
     }
@@ -145,12 +144,14 @@ impl Node {
         let from_peers = self.lease_from_peers(&map);
 
         let mut state = lease.lock();
-        state.until = state.until.max(from_peers);
-        let until = state.until.filter(|until| *until > now);
-        let has_waited = state.named_at.is_some_and(|named_at| {
-            !has_witness || state.has_asked || now >= named_at + self.config.lease() / FIRST_CHECK_PARTS
+        state.expires_at = state.expires_at.max(from_peers);
+        let until = state.expires_at.filter(|until| *until > now);
+        let has_first_query_ended = state.configured_at.is_some_and(|configured_at| {
+            !has_witness
+                || state.has_queried_witness
+                || now >= configured_at + self.config.lease() / FIRST_CHECK_DIVISOR
         });
-        state.is_checked |= has_waited && (until.is_some() || !may_lack_standbys);
+        state.is_checked |= has_first_query_ended && (until.is_some() || !may_lack_standbys);
         let decision = if state.is_replaced {
             Err(SalesStop::Replaced)
         } else if !state.is_checked {
@@ -158,6 +159,7 @@ impl Node {
         } else if needs_lease {
             until.map(Some).ok_or(SalesStop::LeaseExpired)
         } else {
+            // The permit does not expire.
             Ok(None)
         };
         let earlier = lease.permit.stop();
@@ -174,16 +176,17 @@ impl Node {
     /// Returns the end of the longest lease that the standbys grant, or that another node of this site holds.
     fn lease_from_peers(&self, map: &Map) -> Option<Instant> {
         map.standbys().next()?;
-        let (mut granted, mut passed_on) = (Vec::new(), None);
+        let (mut granted, mut shared_by_site) = (Vec::new(), None);
         for (node, (polled_at, outlook)) in self.gossip.outlooks() {
             if !map.is_standby(node) {
-                passed_on = passed_on.max(Some(polled_at + Duration::from_millis(outlook.lease_left_ms)));
+                shared_by_site = shared_by_site.max(Some(polled_at + Duration::from_millis(outlook.lease_left_ms)));
             } else if !outlook.is_replaced {
                 granted.push(polled_at + self.config.lease());
             }
         }
+        // The standbys' grant lasts for as long as a majority of their leases does.
         granted.sort_unstable();
-        granted.into_iter().nth_back(renewal_quorum(map.standbys().count()) - 1).max(passed_on)
+        granted.into_iter().nth_back(renewal_quorum(map.standbys().count()) - 1).max(shared_by_site)
     }
 
     pub(super) async fn witness_loop(self: Arc<Self>) {
@@ -193,7 +196,7 @@ impl Node {
             let witness = witnesses.borrow_and_update().clone();
             if let Some(witness) = witness {
                 let result = self.check_witness(witness.as_ref()).await;
-                self.lease.lock().has_asked = true;
+                self.lease.lock().has_queried_witness = true;
                 self.decide_permit();
                 match &result {
                     Err(why) if !is_failing => tracing::info!(why, "cannot check the backup store for a fence"),
@@ -208,11 +211,11 @@ impl Node {
 
     /// Reads the fence, and either renews the lease or stops this node.
     async fn check_witness(&self, witness: &dyn Witness) -> Result<(), String> {
-        let asked_at = Instant::now();
+        let queried_at = Instant::now();
         let fence = timeout(self.config.lease(), witness.fence()).await.map_err(|_| "it does not respond")??;
         if !fence.is_some_and(|fence| self.is_replaced_by(&fence)) {
             let mut state = self.lease.lock();
-            state.until = state.until.max(Some(asked_at + self.config.lease()));
+            state.expires_at = state.expires_at.max(Some(queried_at + self.config.lease()));
             return Ok(());
         }
         self.lease.lock().is_replaced = true;
@@ -236,8 +239,8 @@ impl Node {
         members.into_iter().flatten().map(|(node, peer)| (node, peer.incarnation)).collect()
     }
 
-    /// Writes the fence of a takeover or a recovery that could not reach the witness. `fenced_term` is the last one's
-    /// term, once this process has seen to that.
+    /// Writes the fence of a takeover or a recovery that could not reach the witness. `fenced_term` is the term of
+    /// the last one for which this process has done so.
     async fn complete_fence(&self, witness: &dyn Witness, fenced_term: &mut Term) {
         let map = self.map();
         let kind = map.recovery.as_ref().map(|it| it.kind());

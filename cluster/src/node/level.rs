@@ -1,7 +1,5 @@
 //! Raises the cluster's log level (see `onsale_map::level`) at an operator's request, once every node supports it. It then
 //! marks the data directory, so that older versions refuse to open it.
-//!
-//! The *log level* is the version of the replicated log's commands and rules. It is unrelated to logging verbosity.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +13,6 @@ use tokio::time::Instant;
 use super::migration::{self, MigrationObstacle};
 use super::{Cluster, MapFailure, Node, ticker};
 
-/// The cluster's log level, and the levels that its nodes support.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Levels {
     /// The cluster's current level.
@@ -24,7 +21,6 @@ pub struct Levels {
     pub known: BTreeMap<NodeId, Option<Level>>,
 }
 
-/// The reason why the log level was not raised.
 #[derive(Debug, thiserror::Error)]
 pub enum RaiseFailure {
     #[error("{}", missing_text(*.wanted, .missing))]
@@ -40,7 +36,6 @@ pub enum RaiseFailure {
 }
 
 impl Levels {
-    /// Returns the highest level that any node supports.
     pub fn highest(&self) -> Level {
         self.known.values().flatten().copied().max().unwrap_or_default().max(self.reached)
     }
@@ -101,15 +96,14 @@ impl Node {
         Levels { reached: self.map().log_level(), known: others.chain([local]).collect_map() }
     }
 
-    /// Returns the time from which a peer's report counts as current.
-    pub(super) fn recently(&self) -> Instant {
+    pub(super) fn recent_reports_since(&self) -> Instant {
         let now = Instant::now();
         // `Instant` cannot go back that far on a machine that has just booted.
         now.checked_sub(self.gossip_period() * 3).unwrap_or(now)
     }
 
     fn recent_levels(&self) -> Levels {
-        self.levels(self.recently())
+        self.levels(self.recent_reports_since())
     }
 
     async fn poll_levels(&self) -> Levels {

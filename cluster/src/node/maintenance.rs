@@ -43,7 +43,7 @@ impl Node {
         let mut tick = ticker(self.config.heartbeat() / 2);
         let mut compacted_at = Instant::now();
         // How long the sync had been stuck at the last attempt to transfer leaderships.
-        let mut last_try: Option<Duration> = None;
+        let mut last_transfer_at: Option<Duration> = None;
         let mut watchdog = Watchdog::new(Instant::now(), self.config.heartbeat());
         loop {
             tick.tick().await;
@@ -54,11 +54,11 @@ impl Node {
                 let reason = "a log fsync is stuck: check the disk";
                 return self.components.halt.halt(reason);
             }
-            let slow = stuck_for > self.config.election_min() / 2;
+            let is_slow = stuck_for > self.config.election_min() / 2;
             // Retry a failed transfer, because the successor may have lagged only briefly.
-            let due = last_try.is_none_or(|at| stuck_for >= at + self.config.election_max());
-            if slow && due {
-                last_try = Some(stuck_for);
+            let is_due = last_transfer_at.is_none_or(|at| stuck_for >= at + self.config.election_max());
+            if is_slow && is_due {
+                last_transfer_at = Some(stuck_for);
                 tracing::warn!(
                     hangs = ?stuck_for,
                     "a log fsync is stuck: transferring leadership to other nodes"
@@ -67,8 +67,8 @@ impl Node {
                 let inner = self.clone();
                 self.components.spawn(async move { inner.transfer_all().await });
             }
-            if !slow {
-                last_try = None;
+            if !is_slow {
+                last_transfer_at = None;
             }
             if compacted_at.elapsed() >= COMPACT_EVERY {
                 compacted_at = Instant::now();
@@ -90,18 +90,18 @@ impl Node {
         let snapshot_after = stagger(self.config.snapshot_after_bytes, self.config.node_id);
         for (group, replica) in self.replicas.all() {
             let status = replica.status();
-            let grown = replica.bytes_since_snapshot() >= snapshot_after;
-            let pins = pinning.contains(&group);
+            let has_grown = replica.bytes_since_snapshot() >= snapshot_after;
+            let is_pinning = pinning.contains(&group);
             let has_current_snapshot = status.snapshot == status.applied;
             // An idle group that pins a segment also purges the entries that are kept for lagging followers.
-            let retained = if pins && has_current_snapshot { 0 } else { self.config.keep_entries };
+            let retained = if is_pinning && has_current_snapshot { 0 } else { self.config.keep_entries };
             let upto = status.snapshot.saturating_sub(retained);
             let upto = self.purgeable(group, upto, status.applied);
             let mut result = Ok(());
             if status.purged < upto {
                 result = replica.purge(upto).await;
             }
-            if grown || (pins && !has_current_snapshot) {
+            if has_grown || (is_pinning && !has_current_snapshot) {
                 result = result.and(replica.take_snapshot().await);
             }
             if let Err(reason) = result {

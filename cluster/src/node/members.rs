@@ -1,8 +1,7 @@
 //! Each group's leader changes its Raft membership to match the cluster map, one step at a time.
 //!
-//! A member is a node ID together with the random *incarnation ID* of its data directory (0 if unknown). Every node is
-//! in the root group, whose membership decides which incarnation is current. A *standby* is a node at another site that
-//! replicates every group without voting.
+//! A member is a node ID together with the incarnation ID of its data directory. Every node is in the root group, whose
+//! membership decides which incarnation is current.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,11 +12,11 @@ use onsale_map::{GroupId, Map, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::timeout;
 
 use super::{Node, ticker};
+use crate::data_dir::NO_INCARNATION;
 use crate::placement::{MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members};
 use crate::replica::{GroupStatus, Replica, ReplicaState, TransferRefused};
 use crate::types::Peer;
 
-/// An attempted membership change, for logging.
 #[derive(PartialEq)]
 struct Attempt {
     step: String,
@@ -90,10 +89,10 @@ impl Node {
             let Some(root) = self.root() else {
                 return BTreeSet::new();
             };
-            // Other groups follow the root group. If it does not know the incarnation (0), there is nothing to compare.
+            // Other groups follow the root group.
             let is_replaced = |node: &NodeId| {
-                let current = root.committed_incarnation(*node).unwrap_or(0);
-                current != 0 && replica.member_incarnation(*node) != Some(current)
+                let current = root.committed_incarnation(*node).unwrap_or(NO_INCARNATION);
+                current != NO_INCARNATION && replica.member_incarnation(*node) != Some(current)
             };
             return members.filter(is_replaced).collect();
         }
@@ -109,7 +108,7 @@ impl Node {
         // A membership from the first release may list a learner without its incarnation ID. On a new data directory,
         // such a learner rejects every call, and so has promised nothing.
         for node in &status.learners {
-            if replica.committed_incarnation(*node) == Some(0)
+            if replica.committed_incarnation(*node) == Some(NO_INCARNATION)
                 && !excluded.contains(node)
                 && self.is_unrecognised_learner(*node).await
             {
@@ -224,16 +223,17 @@ fn next_step(
         learners: status.learners,
         lag: status.lag,
         settled: status.settled,
-        since_members: status.last_log.saturating_sub(status.members_index),
+        entries_since_membership: status.last_log.saturating_sub(status.members_index),
         pending_voters: status.pending_voters,
     };
     member_step(&members, &wanted).or_else(|| {
         // There is no membership step to take. If this node leads the root group and is being drained for maintenance,
         // hand over to an active voter that has caught up, once the membership is committed (`settled`). The controller
         // moves the other groups' leaders.
-        let has = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
-        let is_ready = |it: &&NodeId| has(it, NodeState::Active) && members.has_caught_up(it);
+        let has_state = |node: &NodeId, state| map.nodes.get(node).is_some_and(|it| it.state == state);
+        let is_ready = |it: &&NodeId| has_state(it, NodeState::Active) && members.has_caught_up(it);
         let successor = members.voters.intersection(alive).find(is_ready)?;
-        (is_root && members.settled && has(&node, NodeState::Draining)).then_some(MemberStep::HandOver(*successor))
+        let is_draining = has_state(&node, NodeState::Draining);
+        (is_root && members.settled && is_draining).then_some(MemberStep::HandOver(*successor))
     })
 }

@@ -1,6 +1,8 @@
-//! Raises a cluster to [`level::SERVED`] once every node is prepared, and says meanwhile why the node does not serve.
+//! Raises the log level of an upgraded cluster to [`level::SERVED`], the lowest at which this release serves requests,
+//! and reports what that is waiting for.
 //!
-//! A node without old data is always prepared. Earlier releases never say that they are, even if they know the level.
+//! Every node must first announce through gossip that it is *prepared*: it has replayed and examined its old data, or
+//! has none. Nodes that run an earlier release never announce that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,7 +26,6 @@ impl Progress {
     }
 }
 
-/// The reason why a node holds up the migration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MigrationObstacle {
     #[error("does not answer, or runs an older version of onsale")]
@@ -33,7 +34,6 @@ pub enum MigrationObstacle {
     Unprepared,
 }
 
-/// Describes the nodes that hold up the migration.
 pub(super) fn describe(obstacles: &BTreeMap<NodeId, MigrationObstacle>) -> String {
     let nodes = obstacles.iter().map(|(id, why)| format!("node {id} {why}"));
     Vec::from_iter(nodes).join("; ")
@@ -42,7 +42,7 @@ pub(super) fn describe(obstacles: &BTreeMap<NodeId, MigrationObstacle>) -> Strin
 impl Cluster {
     /// Returns whether the node must not serve, because the cluster's level is too low or its own data is not migrated.
     pub fn is_migrating(&self) -> bool {
-        !self.inner.migration.has_ended.load(Ordering::Acquire) || self.inner.is_below_served()
+        !self.inner.migration.has_ended.load(Ordering::Acquire) || self.inner.is_level_unserved()
     }
 
     /// Returns what the migration is waiting for, or `None` if the node may serve.
@@ -63,7 +63,7 @@ impl Cluster {
 
     /// Returns the nodes that keep the level from rising to [`level::SERVED`], according to recent gossip.
     pub fn migration_obstacles(&self) -> BTreeMap<NodeId, MigrationObstacle> {
-        self.inner.migration_obstacles(self.inner.recently())
+        self.inner.migration_obstacles(self.inner.recent_reports_since())
     }
 
     /// Tells the peers that this node is prepared for the level to rise.
@@ -98,7 +98,7 @@ impl Node {
     }
 
     /// A new cluster has no groups until its level has been raised, and needs no migration.
-    pub(super) fn is_below_served(&self) -> bool {
+    pub(super) fn is_level_unserved(&self) -> bool {
         self.shared_map.level() < level::SERVED && !self.map().groups.is_empty()
     }
 
@@ -119,7 +119,7 @@ impl Node {
 
     /// Raises the level if every node is prepared. The root group's leader calls it repeatedly.
     pub(super) async fn migrate_when_prepared(&self) {
-        if self.is_below_served() && self.migration_obstacles(self.recently()).is_empty() {
+        if self.is_level_unserved() && self.migration_obstacles(self.recent_reports_since()).is_empty() {
             self.propose_change(raise_to_served()).await;
         }
     }
@@ -136,7 +136,7 @@ impl Node {
                 | Change::RaiseLevel(_)
                 | Change::ExtendTrail(_)
         );
-        !is_repair && self.is_below_served()
+        !is_repair && self.is_level_unserved()
     }
 }
 

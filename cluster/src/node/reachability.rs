@@ -78,9 +78,8 @@ pub(super) fn lacks_majority(silent: &[NodeId], voters: &BTreeSet<NodeId>) -> bo
 /// Tracks whether this node yields leadership. The state changes only after consistent evidence.
 #[derive(Default)]
 pub(super) struct StepDown {
-    /// Whether the node is currently yielding.
-    is_active: bool,
-    /// The number of consecutive rounds whose evidence contradicted `is_active`.
+    is_yielding: bool,
+    /// The number of consecutive rounds whose evidence contradicted `is_yielding`.
     contrary_rounds: u32,
 }
 
@@ -88,19 +87,19 @@ impl StepDown {
     /// Records one round of gossip, and returns whether the node should yield leadership.
     pub(super) fn update(&mut self, has_better_peer: bool) -> bool {
         self.contrary_rounds += 1;
-        if has_better_peer == self.is_active {
+        if has_better_peer == self.is_yielding {
             self.contrary_rounds = 0;
         } else if has_better_peer && self.contrary_rounds >= YIELD_ROUNDS {
             tracing::warn!(
                 "connections between this node and its peers fail: transferring leadership to better connected \
                  nodes. Check the firewall and the peer address"
             );
-            (self.is_active, self.contrary_rounds) = (true, 0);
+            (self.is_yielding, self.contrary_rounds) = (true, 0);
         } else if !has_better_peer && self.contrary_rounds >= RETURN_ROUNDS {
             tracing::info!("this node accepts leadership again");
             *self = StepDown::default();
         }
-        self.is_active
+        self.is_yielding
     }
 }
 

@@ -113,7 +113,7 @@ impl Node {
     /// forced takeover, because after a restart the replica may lead while the local map is still outdated.
     async fn prepare_replica(&self, group: GroupId) -> std::io::Result<()> {
         self.fence.extend(&self.map().fencing).await?;
-        self.completeness.reset(group, &self.snapshots).await?;
+        self.standby_progress.reset(group, &self.snapshots).await?;
         self.erasures.reset(group).await
     }
 

@@ -28,8 +28,8 @@ impl Cluster {
         if state != Some(NodeState::Draining) {
             return Ok(());
         }
-        let is_alone = |group: &GroupId| map.groups[group].replicas.len() == 1;
-        if let Some(group) = map.groups_on(node).find(is_alone) {
+        let has_one_replica = |group: &GroupId| map.groups[group].replicas.len() == 1;
+        if let Some(group) = map.groups_on(node).find(has_one_replica) {
             return Err(AdminFailure::Refused(format!(
                 "node {node} has the only replica of group {group}: join and promote another node first"
             )));
@@ -67,8 +67,8 @@ impl Node {
         }
         let alive = self.alive();
         let has_substitute = |group: &GroupId| {
-            let is_free = |other: &&NodeId| !map.groups[group].replicas.contains(other);
-            alive.iter().filter(is_free).any(|other| state(other) == Some(NodeState::Active))
+            let lacks_replica = |other: &&NodeId| !map.groups[group].replicas.contains(other);
+            alive.iter().filter(lacks_replica).any(|other| state(other) == Some(NodeState::Active))
         };
         // A group of even size tolerates as many failures with one replica fewer.
         let is_needed = |group: &GroupId| map.groups[group].replicas.len() % 2 == 1;

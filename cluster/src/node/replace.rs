@@ -1,8 +1,6 @@
 //! Readmits a node that has lost its data directory, under its new incarnation ID. The root leader first swaps the
 //! incarnation in the root group. Each sale group's leader then sees the difference, removes the old member and adds
 //! the new one. Every step is idempotent, so repeating the command after a crash resumes it.
-//!
-//! The *incarnation ID* is a random ID that each new data directory gets.
 
 use std::collections::BTreeMap;
 use std::sync::MutexGuard;
@@ -19,23 +17,23 @@ use super::{Cluster, Node};
 use crate::mutex::lock;
 
 impl Cluster {
-    /// Replaces a node's lost data directory with its current one. `at` is its peer address, if that has changed.
+    /// Replaces a node's lost data directory with its current one.
     /// Returns once the root group lists the new directory; the sale groups follow automatically.
-    pub async fn replace(&self, node: NodeId, at: Option<&str>) -> Result<(), AdminFailure> {
+    pub async fn replace(&self, node: NodeId, new_address: Option<&str>) -> Result<(), AdminFailure> {
         let inner = &self.inner;
-        inner.components.enter(inner.replace(node, at)).await
+        inner.components.enter(inner.replace(node, new_address)).await
     }
 }
 
 impl Node {
-    async fn replace(&self, node: NodeId, at: Option<&str>) -> Result<(), AdminFailure> {
+    async fn replace(&self, node: NodeId, new_address: Option<&str>) -> Result<(), AdminFailure> {
         let deadline = Instant::now() + self.leader_timeout();
         loop {
             let is_done = match self.leader(ROOT_GROUP) {
                 Some(leader) if leader == self.config.node_id => {
-                    return self.replace_here(node, at).await.map_err(AdminFailure::Refused);
+                    return self.replace_as_leader(node, new_address).await.map_err(AdminFailure::Refused);
                 }
-                Some(leader) => self.forward_replace(leader, node, at).await?,
+                Some(leader) => self.forward_replace(leader, node, new_address).await?,
                 None => false,
             };
             if is_done {
@@ -48,14 +46,18 @@ impl Node {
         }
     }
 
-    /// Forwards the request to the root leader. Returns `false` if it should be retried, and an error if it was
-    /// refused.
-    async fn forward_replace(&self, leader: NodeId, node: NodeId, at: Option<&str>) -> Result<bool, AdminFailure> {
+    /// Forwards the request to the root leader. Returns `false` if it should be retried.
+    async fn forward_replace(
+        &self,
+        leader: NodeId,
+        node: NodeId,
+        new_address: Option<&str>,
+    ) -> Result<bool, AdminFailure> {
         use pb::replace_node_response::Outcome;
         let Some(link) = self.link(leader) else {
             return Ok(false);
         };
-        let request = pb::ReplaceNodeRequest { node_id: node, peer_address: at.unwrap_or_default().into() };
+        let request = pb::ReplaceNodeRequest { node_id: node, peer_address: new_address.unwrap_or_default().into() };
         let mut client = link.client();
         // The leader first contacts all nodes, and then waits up to `leader_timeout` for its group.
         match timeout(self.leader_timeout() * 2, client.replace_node(request)).await {
@@ -68,7 +70,6 @@ impl Node {
         }
     }
 
-    /// Builds the error message that lists the root group's unreachable voters.
     async fn no_quorum_message(&self) -> String {
         let voters = self.root_voters();
         let reachable = join_all(voters.iter().map(|voter| self.is_reachable(*voter))).await;
@@ -87,12 +88,11 @@ impl Node {
         )
     }
 
-    /// Performs the replacement on the root leader.
-    pub(crate) async fn replace_here(&self, node: NodeId, at: Option<&str>) -> Result<(), String> {
+    pub(crate) async fn replace_as_leader(&self, node: NodeId, new_address: Option<&str>) -> Result<(), String> {
         let map = self.map();
         let entry = map.nodes.get(&node).ok_or_else(|| format!("there is no node {node}"))?;
         let root = self.root().ok_or("the node is shutting down")?;
-        let address = at.unwrap_or(&entry.peer_address);
+        let address = new_address.unwrap_or(&entry.peer_address);
         // Ask the process at that address for its identity. It must be the same node, with a new and empty directory.
         let peer = match self.peers.handshake(address, &self.dir).await {
             Ok(peer) => peer,
@@ -128,7 +128,7 @@ impl Node {
                 lost.join(", ")
             ));
         }
-        self.prepare_map(&map, entry, &peer, at.is_some()).await?;
+        self.prepare_map(&map, entry, &peer, new_address.is_some()).await?;
         // The membership loop (`members.rs`) picks up this request and swaps the member.
         self.replacing().insert(node, peer.incarnation);
         let until_listed = async {
@@ -151,7 +151,7 @@ impl Node {
         map: &Map,
         entry: &NodeEntry,
         peer: &pb::MeetResponse,
-        moved: bool,
+        has_moved: bool,
     ) -> Result<(), String> {
         let new_groups =
             map.groups.iter().filter(|(_, placement)| placement.epoch == 1 && placement.replicas.contains(&entry.id));
@@ -169,7 +169,7 @@ impl Node {
             http_address: reported_or(&peer.http_address, &entry.http_address),
             ..entry.to_proto()
         };
-        if moved && put != entry.to_proto() {
+        if has_moved && put != entry.to_proto() {
             self.write_for_replacement(Change::PutNode(put)).await?;
         }
         Ok(())
@@ -185,7 +185,6 @@ impl Node {
     }
 }
 
-/// Returns the sale groups whose only replica is on `node`.
 fn sole_replicas(map: &Map, node: NodeId) -> Vec<GroupId> {
     map.groups.iter().filter(|(_, placement)| placement.replicas == [node]).map(|(group, _)| *group).collect()
 }

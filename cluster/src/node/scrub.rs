@@ -14,27 +14,26 @@ use tokio::time::{Instant, sleep};
 
 use super::Node;
 
-/// The interval between warnings about an unfinished scrub.
 const WARN_EVERY: Duration = Duration::from_secs(120);
 /// After this many attempts, a purge asks for a higher index, because openraft forgets one that it has postponed (see
 /// `replica/purges.rs`).
-const PURGES_TO_WIDEN: u32 = 20;
+const PURGE_ATTEMPTS_MAX: u32 = 20;
 /// One erasure has several commands, in its events and then in their organisers. A scrub waits this long after the
 /// first, or the others would have to wait for the next scrub.
-const GATHER_FOR: Duration = Duration::from_secs(3);
+const BATCH_DELAY: Duration = Duration::from_secs(3);
 
 impl Node {
     pub(super) async fn scrub_loop(self: Arc<Self>) {
         let mut not_before = Instant::now();
-        let gather_for = GATHER_FOR.min(Duration::from_millis(self.config.scrub_pause_ms));
+        let batch_delay = BATCH_DELAY.min(Duration::from_millis(self.config.scrub_pause_ms));
         let mut first_seen = None;
         loop {
             sleep(self.gossip_period()).await;
             self.collect_erasures();
             let mut pending = self.erasures.prepare_scrub();
-            pending.retain(|group, index| self.is_past(*group, *index));
+            pending.retain(|group, index| self.is_done_writing(*group, *index));
             if pending.is_empty()
-                || first_seen.get_or_insert_with(Instant::now).elapsed() < gather_for
+                || first_seen.get_or_insert_with(Instant::now).elapsed() < batch_delay
                 || Instant::now() < not_before
             {
                 continue;
@@ -62,7 +61,7 @@ impl Node {
     }
 
     /// Returns whether this node will never again write a group's entries up to `index`.
-    fn is_past(&self, group: GroupId, index: u64) -> bool {
+    fn is_done_writing(&self, group: GroupId, index: u64) -> bool {
         if let Some(replica) = self.replicas.get(group) {
             return replica.status().applied >= index;
         }
@@ -83,7 +82,7 @@ impl Node {
             for (group, replica) in self.replicas.all() {
                 let (status, has_old_entries) = (replica.status(), live.contains_key(&group));
                 let attempts = attempts.entry(group).or_default();
-                if has_old_entries && *attempts >= PURGES_TO_WIDEN {
+                if has_old_entries && *attempts >= PURGE_ATTEMPTS_MAX {
                     *attempts = 0;
                     raised_goals.insert(group, status.applied);
                 }

@@ -19,30 +19,30 @@ use super::Node;
 use crate::network::liveness::OnSilence;
 
 const CHECKS_PER_TIMEOUT: u32 = 8;
-/// By default, this is longer than the pause between heartbeats.
+/// A quiet peer is probed at this interval, which by default is longer than the pause between heartbeats.
 const CHECKS_PER_PROBE: u32 = 3;
 
 /// Measures for how long a peer has been quiet while this process was able to hear it.
-struct Quiet {
+struct QuietTimer {
     heard_at: Instant,
     duration: Duration,
     /// The value of `duration` at the last probe.
     probed_after: Duration,
 }
 
-impl Quiet {
-    fn new(heard_at: Instant) -> Quiet {
-        Quiet { heard_at, duration: Duration::ZERO, probed_after: Duration::ZERO }
+impl QuietTimer {
+    fn new(heard_at: Instant) -> QuietTimer {
+        QuietTimer { heard_at, duration: Duration::ZERO, probed_after: Duration::ZERO }
     }
 
     /// Adds the time since the last check, and returns whether a probe is due.
-    fn check(&mut self, heard_at: Instant, last: Instant, now: Instant, interval: Duration) -> bool {
+    fn check(&mut self, heard_at: Instant, last_check: Instant, now: Instant, interval: Duration) -> bool {
         if heard_at != self.heard_at {
-            *self = Quiet::new(heard_at);
+            *self = QuietTimer::new(heard_at);
         }
         // A late check means that this process was starved or suspended, and perhaps the whole machine with it.
-        if now - last <= interval * 2 {
-            self.duration += now.saturating_duration_since(last.max(heard_at));
+        if now - last_check <= interval * 2 {
+            self.duration += now.saturating_duration_since(last_check.max(heard_at));
         }
         let is_due = self.duration >= self.probed_after + interval * CHECKS_PER_PROBE;
         if is_due {
@@ -56,48 +56,49 @@ impl Node {
     pub(super) async fn silence_loop(self: Arc<Self>) {
         let limit = self.config.silence_timeout();
         let interval = limit / CHECKS_PER_TIMEOUT;
-        let mut peers = BTreeMap::<NodeId, Quiet>::new();
-        // Their timeouts bound their number.
+        let mut peers = BTreeMap::<NodeId, QuietTimer>::new();
+        // The probes and polls in flight. Each has a timeout, so they cannot pile up.
         let mut calls = FuturesUnordered::<BoxFuture<'_, ()>>::new();
-        let (mut last, mut pause) = (Instant::now(), interval);
+        let (mut last_check, mut check_delay) = (Instant::now(), interval);
         loop {
             tokio::select! {
                 biased;
                 Some(()) = calls.next() => continue,
-                () = sleep_until(last + pause) => {}
+                () = sleep_until(last_check + check_delay) => {}
             }
             let (now, others) = (Instant::now(), self.members_among(self.other_nodes()));
             for node in peers.keys().filter(|node| !others.contains(node)) {
-                // Without probes, nothing would end its silence.
+                // It has left the cluster and gets no more probes, so nothing else would end its silence.
                 self.peers.liveness(*node).mark_heard();
             }
             peers.retain(|node, _| others.contains(node));
-            pause = if others.is_empty() { limit } else { interval };
-            let mut needs_leaders = false;
+            check_delay = if others.is_empty() { limit } else { interval };
+            let mut needs_gossip = false;
+            // Probe the quiet peers, and mark those that have been quiet for too long as silent.
             for &node in &others {
                 let liveness = self.peers.liveness(node);
                 let heard_at = liveness.heard_at();
-                let quiet = peers.entry(node).or_insert_with(|| Quiet::new(heard_at));
-                if quiet.check(heard_at, last, now, interval) {
+                let quiet = peers.entry(node).or_insert_with(|| QuietTimer::new(heard_at));
+                if quiet.check(heard_at, last_check, now, interval) {
                     calls.push(timeout(limit, self.probe_quiet_peer(node).boxed()).map(drop).boxed());
                 }
                 if quiet.duration < limit {
-                    pause = pause.min(limit - quiet.duration);
+                    check_delay = check_delay.min(limit - quiet.duration);
                     continue;
                 }
                 if liveness.mark_silent(heard_at) {
                     tracing::info!(node, "a peer has stopped responding");
                 }
-                needs_leaders |= quiet.duration < limit * 2 && self.leads_remote_group(node);
+                needs_gossip |= quiet.duration < limit * 2 && self.leads_remote_group(node);
             }
-            // Only gossip names the new leader of a group without a local replica, and its next round is too late.
-            if needs_leaders {
-                pause = pause.min(interval / 2);
+            // A silent peer led a group that has no replica here. Only gossip names its successor, so poll early.
+            if needs_gossip {
+                check_delay = check_delay.min(interval / 2);
                 for node in others {
                     calls.push(self.poll_peer(node, None).boxed().map(drop).boxed());
                 }
             }
-            last = now;
+            last_check = now;
         }
     }
 
@@ -107,7 +108,7 @@ impl Node {
         let liveness = self.peers.liveness(node);
         let mut client = if liveness.is_silent() {
             let dialer = self.peers.dialing.dialer.watched(liveness, OnSilence::Wait);
-            PeerServiceClient::with_interceptor(dialer.lazy(link.address.clone()), link.introduction.clone())
+            PeerServiceClient::with_interceptor(dialer.lazy(link.address.clone()), link.interceptor.clone())
         } else {
             link.client()
         };
@@ -129,7 +130,7 @@ mod tests {
     fn only_the_time_in_which_this_process_ran_counts() {
         let started = Instant::now();
         let at = |ms| started + Duration::from_millis(ms);
-        let (mut quiet, mut last) = (Quiet::new(started), 0);
+        let (mut quiet, mut last) = (QuietTimer::new(started), 0);
         for (now, heard, quiet_ms, is_probed) in [
             (100, 40, 60, false),
             (200, 40, 160, false),

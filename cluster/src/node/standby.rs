@@ -37,19 +37,25 @@ struct State {
 struct Progress {
     /// The replica has everything that was committed before this Unix time. 0 means unknown.
     until_ms: u64,
-    /// A time and the commit index at that time, which this replica has yet to apply.
-    goal: Option<(u64, u64)>,
+    /// A report whose index this replica has yet to apply.
+    goal: Option<CommitReport>,
+}
+
+/// A leader's commit index at a Unix time.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct CommitReport {
+    at_ms: u64,
+    index: u64,
 }
 
 impl Progress {
-    /// Updates the progress from the applied index and the leader's latest report of a time and its commit index.
-    fn advance(&mut self, applied: u64, latest: Option<(u64, u64)>) {
+    fn advance(&mut self, applied: u64, latest: Option<CommitReport>) {
         // In a busy group, the latest report is always ahead, so keep an earlier one until it is reached.
-        for (at_ms, index) in [self.goal.take(), latest].into_iter().flatten() {
-            if applied >= index {
-                self.until_ms = self.until_ms.max(at_ms);
+        for report in [self.goal.take(), latest].into_iter().flatten() {
+            if applied >= report.index {
+                self.until_ms = self.until_ms.max(report.at_ms);
             } else {
-                self.goal.get_or_insert((at_ms, index));
+                self.goal.get_or_insert(report);
             }
         }
     }
@@ -173,12 +179,12 @@ impl Node {
     }
 
     /// Compares the local replicas with the commit indexes that their leaders reported in the last gossip round.
-    pub(super) async fn measure_completeness(&self) {
-        let (map, completeness) = (self.map(), &self.completeness);
+    pub(super) async fn measure_standby_progress(&self) {
+        let (map, standby) = (self.map(), &self.standby_progress);
         let is_standby = map.is_standby(self.config.node_id);
         if !is_standby {
-            completeness.lock().standby_since_ms = None;
-            completeness.metrics.set_standby_lag(Duration::ZERO);
+            standby.lock().standby_since_ms = None;
+            standby.metrics.set_standby_lag(Duration::ZERO);
         }
         // During an unfinished takeover, progress must not advance: the new leaders do not know what the lost site had
         // committed.
@@ -186,19 +192,19 @@ impl Node {
             return;
         }
         let now_ms = self.confirmed_now_ms();
-        // Find each group's newest report, as (time, commit index). A report is dated when it was requested.
-        let mut latest = BTreeMap::new();
+        // Find each group's newest report. A report is dated when it was requested.
+        let mut latest = BTreeMap::<GroupId, CommitReport>::new();
         let own = (Instant::now(), self.outlook());
         for (polled_at, report) in self.gossip.outlooks().into_values().chain([own]) {
             let at_ms = now_ms.saturating_sub(polled_at.elapsed().as_millis() as u64);
             for committed in report.committed {
-                let newest = latest.entry(committed.group_id).or_insert((0, 0));
-                *newest = (at_ms, committed.index).max(*newest);
+                let newest = latest.entry(committed.group_id).or_default();
+                *newest = CommitReport { at_ms, index: committed.index }.max(*newest);
             }
         }
         // Advance each replica's progress. Only a standby saves it, and only every `SAVE_PERIODS`.
         let contents = {
-            let mut state = completeness.lock();
+            let mut state = standby.lock();
             for (group, replica) in self.replicas.all() {
                 if group == ROOT_GROUP && self.is_behind_on_uploads() {
                     continue;
@@ -208,7 +214,7 @@ impl Node {
             }
             if is_standby {
                 let lag = state.lag(&map, now_ms);
-                completeness.metrics.set_standby_lag(lag);
+                standby.metrics.set_standby_lag(lag);
             }
             let interval = self.gossip_period() * SAVE_PERIODS;
             let was_just_saved = state.saved_at.is_some_and(|at| at.elapsed() < interval);
@@ -235,8 +241,8 @@ mod tests {
     #[test]
     fn progress_advances_only_to_reports_that_were_applied() {
         let mut progress = Progress::default();
-        let mut until_ms = |applied, latest| {
-            progress.advance(applied, latest);
+        let mut until_ms = |applied, latest: Option<(u64, u64)>| {
+            progress.advance(applied, latest.map(|(at_ms, index)| CommitReport { at_ms, index }));
             progress.until_ms
         };
         // The arguments are the applied index and the leader's (time, commit index). Index 10 stays the goal until the

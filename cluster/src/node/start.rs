@@ -67,7 +67,7 @@ pub enum StartFailure {
     )]
     PredecessorRuns(onsale_map::NodeId),
     #[error("cannot create the cluster: {0}")]
-    Found(String),
+    Bootstrap(String),
 }
 
 /// The future of a start. It is boxed, or every crate that awaits it would compile all of Raft again.
@@ -150,7 +150,7 @@ async fn start_inner<R: AsyncRuntime>(
         components.log_disk.clone(),
         config.log.clone(),
         components.halt.clone(),
-        components.lanes.clone(),
+        components.workers.clone(),
         LogMetrics::new(registry)?,
     )
     .await?;
@@ -162,7 +162,8 @@ async fn start_inner<R: AsyncRuntime>(
     }
     let fence = Fence::open(&snapshots).await;
     let fence = fence.map_err(StartFailure::Snapshots)?;
-    let dir = inspection.claim(&components, !log.groups().is_empty()).await?;
+    let has_groups = !log.groups().is_empty();
+    let dir = inspection.claim(&components, has_groups).await?;
     if fence.is_expelled(dir.id) {
         return Err(StartFailure::Expelled);
     }
@@ -178,7 +179,7 @@ async fn start_inner<R: AsyncRuntime>(
     let erasures = super::erasures::Erasures::open(snapshots.clone()).await.map_err(StartFailure::Snapshots)?;
     // Assemble the node.
     let gossip = gossip::Gossip::new(metrics.clone());
-    let cross_check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
+    let digest_check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
     let timeout = config.request_timeout();
     let dialer = Dialer::new(components.net.clone(), timeout);
     let identity = IdentityInterceptor::new(secret.clone(), &dir);
@@ -201,7 +202,7 @@ async fn start_inner<R: AsyncRuntime>(
         metrics,
         started: AtomicU64::new(0),
     });
-    let start_sale: super::StartSaleReplica = {
+    let start_sale_replica: super::StartSaleReplica = {
         let context = context.clone();
         Box::new(move |group| {
             let (context, machines) = (context.clone(), machines.clone());
@@ -229,14 +230,14 @@ async fn start_inner<R: AsyncRuntime>(
         shared_map,
         map_changer: Arc::new(changer),
         gossip,
-        digest_check: cross_check,
+        digest_check,
         erasures,
         misaddressed: Arc::default(),
         callers: Arc::default(),
         fence: Arc::new(fence),
         lease,
         has_on_sale: AtomicBool::new(false),
-        completeness: standby_progress,
+        standby_progress,
         takeover_step_lock: tokio::sync::Mutex::default(),
         coordinator_lock: tokio::sync::Mutex::default(),
         is_verified,
@@ -244,7 +245,7 @@ async fn start_inner<R: AsyncRuntime>(
         is_removed: AtomicBool::new(false),
         inviter: AtomicU64::new(0),
         replacing: Mutex::default(),
-        start_sale_replica: start_sale,
+        start_sale_replica,
         stop,
         tasks: Mutex::default(),
     });
@@ -262,7 +263,7 @@ async fn start_inner<R: AsyncRuntime>(
     // A sole founder has no peers to wait for, so it creates the cluster at once.
     if node.config.founders.len() == 1 && node.config.founders[0].id == node.config.node_id {
         let alone = BTreeMap::from([(node.config.node_id, dir.id.incarnation)]);
-        node.bootstrap(&alone).await.map_err(|failure| StartFailure::Found(failure.to_string()))?;
+        node.bootstrap(&alone).await.map_err(|failure| StartFailure::Bootstrap(failure.to_string()))?;
     }
     node.spawn_loops();
     Ok(node)
@@ -283,7 +284,7 @@ impl Node {
             components: self.components.clone(),
             snapshots: self.snapshots.clone(),
             log: self.log.clone(),
-            map: self.map_changer.clone(),
+            map_changer: self.map_changer.clone(),
             digest_check: self.digest_check.clone(),
             fence: self.fence.clone(),
             peers: self.peers.clone(),
@@ -294,14 +295,14 @@ impl Node {
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         let timeout = self.config.request_timeout();
         let router = Server::builder()
-            .layer(GuardLayer::new(
+            .layer(GuardLayer {
                 secret,
-                self.dir,
-                self.misaddressed.clone(),
-                self.callers.clone(),
-                self.fence.clone(),
-                self.shared_map.clone(),
-            ))
+                dir: self.dir,
+                misaddressed: self.misaddressed.clone(),
+                callers: self.callers.clone(),
+                fence: self.fence.clone(),
+                map: self.shared_map.clone(),
+            })
             .layer(DateLayer::new(self.components.wall.clone()))
             .http2_keepalive_interval(Some(timeout))
             .http2_keepalive_timeout(Some(timeout))

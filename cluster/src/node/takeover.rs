@@ -5,8 +5,8 @@
 //! ended, force a new membership onto each group's best replica, and change the map. Its only state is the fence, so
 //! after an interruption it repeats all steps in a later term.
 //!
-//! The *fence* is a durable list of expelled data directories, whose calls a node refuses. Each is identified by its
-//! node and its incarnation ID. The map stores the fence of the last finished takeover.
+//! The *fence* is a durable list of expelled data directories, whose calls a node refuses. The map stores the fence
+//! of the last finished takeover.
 
 mod endangered_sales;
 mod progress;
@@ -30,7 +30,6 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{AdminFailure, Cluster, Node};
 use crate::placement::place_on;
 
-/// The maximum lag of a standby in a planned takeover.
 const PLANNED_LAG_MAX_MS: u64 = 10_000;
 /// The gap between the terms of two forced takeovers, which is far more than elections use up in the meantime.
 const TERM_STEP: Term = 1_000;
@@ -54,7 +53,7 @@ impl Cluster {
         let (inner, map) = (&self.inner, self.map());
         let site = site.or_else(|| map.standbys().next().map(|node| map.site(node)));
         let nodes = site.map(|site| nodes_at(&map, site)).unwrap_or_default();
-        let call = inner.components.enter(inner.try_on_all(&nodes, |_| None));
+        let call = inner.components.enter(inner.try_on_all(&nodes, report_only));
         let results = call.await.into_iter();
         let reports = results.filter_map(|(node, result)| Some((node, result.ok()?)));
         SiteProgress::new(&map, site.unwrap_or_default(), &nodes, &reports.collect_map())
@@ -133,7 +132,7 @@ impl Node {
             return Err(format!("a forced takeover must run on a node of site {site}: select one with --url"));
         }
         let reports = self
-            .run_on_all(&nodes, |_| None)
+            .run_on_all(&nodes, report_only)
             .await
             .map_err(|reason| format!("{reason}. If that node is permanently lost, exclude it with --without"))?;
         self.expel_others(&map, site, nodes, reports, loss).await.map(Some)
@@ -258,6 +257,7 @@ impl Node {
         leaders.all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
     }
 
+    /// Returns the map change that moves all groups to `nodes`.
     fn site_change(&self, map: &Map, nodes: Vec<NodeId>, forced: Option<&ForcedTakeover>) -> Change {
         let groups = map.groups.iter().map(|(group, placement)| PutGroup {
             group_id: *group,
@@ -272,15 +272,17 @@ impl Node {
         })
     }
 
+    /// Returns the record of where each surviving log ends.
     fn recovery_of(&self, map: &Map, takeover: &ForcedTakeover) -> Recovery {
         let (survey, now_ms) = (&takeover.survey, self.confirmed_now_ms());
         let kind = if survey.site.is_empty() { RecoveryKind::LostMajority } else { RecoveryKind::Takeover };
         let logs = survey.copies.iter().map(|(group, copy)| {
-            let is_new = |term| term >= map.fencing.term + TERM_STEP;
+            // An earlier attempt at this takeover may have appended entries, which the lost site never had.
+            let may_be_of_attempt = |term| term >= map.fencing.term + TERM_STEP;
             let (term, index) = copy.committed;
-            let shared_index = if is_new(term) { index.saturating_sub(ATTEMPT_ENTRIES_MAX) } else { index };
+            let shared_index = if may_be_of_attempt(term) { index.saturating_sub(ATTEMPT_ENTRIES_MAX) } else { index };
             let (last_term, last_index) =
-                if is_new(copy.last_term) { (0, 0) } else { (copy.last_term, copy.last_index) };
+                if may_be_of_attempt(copy.last_term) { (0, 0) } else { (copy.last_term, copy.last_index) };
             SurvivingLog { group_id: *group, shared_index, last_term, last_index, is_checked: false }
         });
         Recovery {
@@ -293,8 +295,7 @@ impl Node {
         }
     }
 
-    /// Runs a step on all nodes, and fails with the first node that failed. Without a step, a node only reports its
-    /// state.
+    /// Runs a step on all nodes, and fails with the first node that failed.
     async fn run_on_all(&self, nodes: &[NodeId], step: impl Fn(NodeId) -> Option<Step>) -> Result<Reports, String> {
         let results = self.try_on_all(nodes, step).await.into_iter().map(|(node, result)| match result {
             Ok(report) => Ok((node, report)),
@@ -342,7 +343,6 @@ fn require_nodes_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
     Ok(nodes)
 }
 
-/// Returns whether `nodes` are exactly the active nodes.
 fn is_active_set(map: &Map, nodes: &[NodeId]) -> bool {
     map.nodes.values().all(|node| (node.state == NodeState::Active) == nodes.contains(&node.id))
 }
@@ -353,6 +353,11 @@ fn next_term(highest: Term, rank: usize, nodes: usize) -> Term {
     // Terms are divided into blocks of `nodes` steps. Take this node's step in the next block. With three nodes and a
     // highest term of 7, ranks 0, 1 and 2 get 4,000, 5,000 and 6,000.
     ((highest / TERM_STEP / nodes + 1) * nodes + rank + 1) * TERM_STEP
+}
+
+/// Without a step, a node only reports its state.
+fn report_only(_: NodeId) -> Option<Step> {
+    None
 }
 
 fn interrupted(reason: String) -> String {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
 use onsale_log::peer::v1::take_over_request::Step;
-use onsale_map::{CollectMap as _, Fencing, GroupId, NodeId, Term};
+use onsale_map::{Fencing, GroupId, NodeId, Term};
 use tokio::time::timeout;
 
 use super::Node;
@@ -54,7 +54,7 @@ impl Node {
                 term: replica.status().term,
                 committed: committed.as_ref().map(wire::encode_log_id),
                 term_ends: term_ends.iter().map(wire::encode_log_id).collect(),
-                complete_until_ms: self.completeness.until_ms(group),
+                complete_until_ms: self.standby_progress.until_ms(group),
                 inventory,
             }
         });
@@ -133,11 +133,7 @@ impl Node {
         if self.fence.fencing().term != force.term {
             return Err("another takeover is in progress".into());
         }
-        let peers = force.members.into_iter().map(|member| {
-            let (address, incarnation) = (member.peer_address, member.incarnation);
-            (member.node_id, Peer { address, incarnation })
-        });
-        let peers = peers.collect_map();
+        let peers = wire::decode_members(force.members);
         let forced = force.groups.iter().map(|group| self.force_group(group, force.term, peers.clone()));
         join_all(forced).await.into_iter().collect()
     }
@@ -160,8 +156,8 @@ impl Node {
             return Ok(());
         }
         tracing::warn!(group, last = last.index, "this replica continues without the lost site");
-        // Openraft takes a membership as committed once another follows it. But after an earlier attempt, the others may
-        // elect a leader that discards the entries of later attempts.
+        // Do not append the same membership twice. Openraft would take the first as committed, although the other nodes
+        // may still elect a leader that discards the entries of later attempts.
         let payload = if replica.has_membership(&members) && replica.status().last_log == last.index {
             EntryPayload::Blank
         } else {

@@ -35,8 +35,8 @@ const RESERVED_SEGMENTS: u64 = 4;
 
 pub(super) struct UploadState {
     files: Files,
-    /// Since its start, this node has once had every file that it could get.
-    has_copied: AtomicBool,
+    /// Whether this node has fetched all available files at least once since it started.
+    has_caught_up: AtomicBool,
     is_copying: AtomicBool,
 }
 
@@ -44,11 +44,11 @@ impl UploadState {
     pub(super) fn start(
         components: &Components,
         registry: &Registry,
-        for_maps: &FileReader,
+        map_reader: &FileReader,
     ) -> prometheus::Result<Self> {
         Ok(UploadState {
-            files: Files::start(components, UploadMetrics::new(registry)?, for_maps),
-            has_copied: AtomicBool::new(false),
+            files: Files::start(components, UploadMetrics::new(registry)?, map_reader),
+            has_caught_up: AtomicBool::new(false),
             is_copying: AtomicBool::new(false),
         })
     }
@@ -86,7 +86,6 @@ impl Cluster {
         if is_file(upload) { self.inner.uploads.files.read_blocking(upload) } else { Some(upload.content.clone()) }
     }
 
-    /// Returns whether this node has an upload's file, as far as it knows.
     pub fn has_upload_file(&self, id: &str) -> bool {
         self.inner.uploads.files.has(id)
     }
@@ -105,8 +104,8 @@ impl Cluster {
 
 impl Node {
     fn has_copied_uploads(&self) -> bool {
-        let has_copied = &self.uploads.has_copied;
-        has_copied.load(Ordering::Acquire) || self.map().uploads.files().next().is_none()
+        let has_caught_up = &self.uploads.has_caught_up;
+        has_caught_up.load(Ordering::Acquire) || self.map().uploads.files().next().is_none()
     }
 
     pub(super) fn is_behind_on_uploads(&self) -> bool {

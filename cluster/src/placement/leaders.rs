@@ -16,35 +16,35 @@ pub(super) fn move_one(map: &Map, observed: &ObservedCluster) -> Option<Step> {
     if !all_known || is_switching {
         return None;
     }
-    let mut leads = active_nodes(map)
+    let mut lead_counts = active_nodes(map)
         .filter(|node| observed.alive.contains(node) && !observed.full.contains(node))
         .map(|node| (node, 0_usize))
         .collect_map();
     for group in observed.groups.values() {
-        if let Some(count) = leads.get_mut(&group.leader) {
+        if let Some(count) = lead_counts.get_mut(&group.leader) {
             *count += 1;
         }
     }
-    evacuate(observed, &leads).or_else(|| rebalance(observed, &leads))
+    evacuate(observed, &lead_counts).or_else(|| rebalance(observed, &lead_counts))
 }
 
-/// Moves a leadership off a node that should have none. `leads` counts the leaderships of each eligible node.
-fn evacuate(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+/// Moves a leadership off a node that should have none. `lead_counts` has only the eligible nodes.
+fn evacuate(observed: &ObservedCluster, lead_counts: &BTreeMap<NodeId, usize>) -> Option<Step> {
     observed.groups.iter().find_map(|(id, group)| {
-        if leads.contains_key(&group.leader) {
+        if lead_counts.contains_key(&group.leader) {
             return None;
         }
-        let to = least_loaded(group, leads)?;
+        let to = least_loaded(group, lead_counts)?;
         Some(step(*id, group, to))
     })
 }
 
-fn rebalance(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Option<Step> {
+fn rebalance(observed: &ObservedCluster, lead_counts: &BTreeMap<NodeId, usize>) -> Option<Step> {
     // A voter that leads at least two groups fewer may take one over. The widest gap goes first.
     let gaps = observed.groups.iter().filter_map(|(id, group)| {
-        let count = *leads.get(&group.leader)?;
-        let to = least_loaded(group, leads)?;
-        let gap = count.saturating_sub(*leads.get(&to)?);
+        let count = *lead_counts.get(&group.leader)?;
+        let to = least_loaded(group, lead_counts)?;
+        let gap = count.saturating_sub(*lead_counts.get(&to)?);
         (gap >= 2).then_some((gap, *id, group, to))
     });
     let (_, id, group, to) = gaps.max_by_key(|(gap, id, ..)| (*gap, std::cmp::Reverse(*id)))?;
@@ -52,9 +52,9 @@ fn rebalance(observed: &ObservedCluster, leads: &BTreeMap<NodeId, usize>) -> Opt
 }
 
 /// Returns the electable follower that leads the fewest groups.
-fn least_loaded(group: &ObservedGroup, leads: &BTreeMap<NodeId, usize>) -> Option<NodeId> {
+fn least_loaded(group: &ObservedGroup, lead_counts: &BTreeMap<NodeId, usize>) -> Option<NodeId> {
     let others = group.electable.iter().filter(|node| **node != group.leader);
-    others.filter_map(|node| leads.get(node).map(|count| (*count, *node))).min().map(|(_, node)| node)
+    others.filter_map(|node| lead_counts.get(node).map(|count| (*count, *node))).min().map(|(_, node)| node)
 }
 
 fn step(id: GroupId, group: &ObservedGroup, to: NodeId) -> Step {

@@ -20,13 +20,11 @@ pub(crate) struct Members {
     pub(crate) lag: BTreeMap<NodeId, u64>,
     /// The newest membership is committed and not joint.
     pub(crate) settled: bool,
-    /// The number of log entries after the newest membership.
-    pub(crate) since_members: u64,
+    pub(crate) entries_since_membership: u64,
     /// The target voters of a committed joint membership whose second phase is still pending.
     pub(crate) pending_voters: Option<BTreeSet<NodeId>>,
 }
 
-/// The members a group should have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Target {
     pub(crate) voters: BTreeSet<NodeId>,
@@ -47,7 +45,6 @@ pub(crate) fn tolerated_failures(voters: usize) -> usize {
     voters.saturating_sub(1) / 2
 }
 
-/// Returns the voters that are being drained.
 pub(super) fn draining(map: &Map, voters: &BTreeSet<NodeId>) -> Vec<NodeId> {
     let is_draining = |node: &NodeId| {
         let entry = map.nodes.get(node);
@@ -90,16 +87,16 @@ pub(crate) fn root_members(map: &Map, voters: &BTreeSet<NodeId>, alive: &BTreeSe
     }
 
     // Dead voters only raise the quorum. Drop dead draining ones if the group then tolerates more failures.
-    let mut fewer = wanted.clone();
-    fewer.retain(|node| alive.contains(node) || !draining.contains(node));
+    let mut without_dead = wanted.clone();
+    without_dead.retain(|node| alive.contains(node) || !draining.contains(node));
     // The number of further failures that a set of voters survives, or `None` if it has no live majority. With three
     // live nodes, five voters survive none, but three voters survive one.
     let margin = |set: &BTreeSet<NodeId>| {
         let live = set.intersection(alive).count();
         live.checked_sub(set.len() / 2 + 1)
     };
-    if tolerated_failures(fewer.len()) > 0 && margin(&fewer) > margin(&wanted) {
-        wanted = fewer;
+    if tolerated_failures(without_dead.len()) > 0 && margin(&without_dead) > margin(&wanted) {
+        wanted = without_dead;
     }
     let learners = map.nodes.keys().filter(|node| !wanted.contains(node));
     Some(Target { learners: learners.copied().collect(), voters: wanted })
@@ -139,7 +136,7 @@ impl Members {
     /// node does not vote until it has the membership that readmitted it, so promoting it sooner could cost a majority.
     pub(crate) fn has_caught_up(&self, node: &NodeId) -> bool {
         // If 5 entries follow the newest membership, a node that lags by 6 does not have that membership yet.
-        let lag_max = CAUGHT_UP_LAG_MAX.min(self.since_members);
+        let lag_max = CAUGHT_UP_LAG_MAX.min(self.entries_since_membership);
         let lag = self.lag.get(node);
         *node == self.leader || lag.is_some_and(|lag| *lag <= lag_max)
     }

@@ -9,7 +9,6 @@ use onsale_map::{CollectMap as _, GroupId, Map, NodeId, NodeState, Placement};
 use super::zones::zone_count;
 use super::{ObservedCluster, Step, active_nodes, tolerated_failures};
 
-/// Places the groups that do not exist yet.
 pub(super) fn place_new(map: &Map, sale_groups: u32, replicas: usize) -> Vec<Step> {
     let nodes: Vec<NodeId> = active_nodes(map).collect();
     if nodes.is_empty() {
@@ -99,7 +98,6 @@ fn load(map: &Map) -> BTreeMap<NodeId, usize> {
     load
 }
 
-/// Returns a group's replicas except `leaving`.
 fn staying(placement: &Placement, leaving: Option<NodeId>) -> Vec<NodeId> {
     placement.replicas.iter().copied().filter(|node| Some(*node) != leaving).collect()
 }

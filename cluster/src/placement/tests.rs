@@ -191,7 +191,7 @@ fn new_members_join_before_old_ones_leave_and_the_leader_leaves_last() {
         learners: [].into(),
         lag: [(2, 0), (3, 0)].into(),
         settled: true,
-        since_members: 5_000,
+        entries_since_membership: 5_000,
         pending_voters: None,
     };
     let wanted = sale_members(&map(&[], &[(1, &[2, 3, 4])]), 1).expect("placed");
@@ -203,9 +203,9 @@ fn new_members_join_before_old_ones_leave_and_the_leader_leaves_last() {
     assert_eq!(next(&members), None, "node 4 must catch up first");
 
     members.lag.insert(4, 3);
-    members.since_members = 2;
+    members.entries_since_membership = 2;
     assert_eq!(next(&members), None, "node 4 lacks the new membership");
-    members.since_members = 3;
+    members.entries_since_membership = 3;
     let all = MemberStep::SetVoters([1, 2, 3, 4].into());
     assert_eq!(next(&members), Some(all));
 
@@ -245,7 +245,7 @@ fn a_leader_that_lost_its_vote_gets_it_back_or_hands_over() {
         learners: [1].into(),
         lag: [(2, 0), (3, 0)].into(),
         settled: true,
-        since_members: 1,
+        entries_since_membership: 1,
         pending_voters: None,
     };
     let step = |node| {

@@ -20,14 +20,14 @@ pub(super) fn zone_count(map: &Map, node: NodeId, among: &[NodeId]) -> usize {
 
 /// Returns one node from each named zone whose loss would leave the voters without a majority.
 pub(crate) fn critical_zones(map: &Map, voters: &[NodeId]) -> Vec<NodeId> {
-    let mut fatal = Vec::new();
+    let mut critical = Vec::new();
     for node in voters.iter().filter(|node| !map.zone(**node).is_empty()) {
-        let is_fatal = zone_count(map, *node, voters) * 2 >= voters.len();
-        if is_fatal && zone_count(map, *node, &fatal) == 0 {
-            fatal.push(*node);
+        let is_critical = zone_count(map, *node, voters) * 2 >= voters.len();
+        if is_critical && zone_count(map, *node, &critical) == 0 {
+            critical.push(*node);
         }
     }
-    fatal
+    critical
 }
 
 /// Returns the root group's target members, with the voters spread over the zones. It uses fewer than five voters if

@@ -84,8 +84,7 @@ impl Progress {
     }
 
     fn newest(&self) -> Option<(SnapshotMeta, SnapshotFile)> {
-        let newest = lock(&self.newest);
-        newest.clone()
+        lock(&self.newest).clone()
     }
 
     fn set_newest(&self, meta: SnapshotMeta, file: SnapshotFile) {
@@ -206,7 +205,6 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for Adapter {
 }
 
 impl Adapter {
-    /// Requests a digest of the current state.
     pub(super) async fn request_digest(&self) -> Result<(), MachineError> {
         match self.applied {
             Some(applied) => self.digests.request(&*self.machine, applied.index).await,

@@ -14,7 +14,7 @@ use tokio::time::{Duration, Instant, timeout};
 
 use super::adapter::Adapter;
 use super::handle::Proposal;
-use super::outstanding::{PendingId, PendingProposals};
+use super::outstanding::PendingProposals;
 use super::slots::{SMALL_WAIT, Slot, Slots};
 use crate::bugs::{Bug, planted};
 use crate::group::{Leadership, ProposalOutcome, ProposeReply};
@@ -24,7 +24,6 @@ use crate::permit::Permit;
 use crate::responder::Callback;
 use crate::types::{CommittedLeaderId, Payload, Types};
 
-/// The maximum number of proposals to take from the queue at once.
 const RECV_MAX: usize = 1024;
 
 pub(super) struct Batcher<R: AsyncRuntime> {
@@ -117,7 +116,7 @@ impl<R: AsyncRuntime> Batcher<R> {
         }
     }
 
-    /// Refuses sale proposals while another history may be the one that sells. To callers, this node is then no leader.
+    /// Refuses sale proposals while this node may not sell (see `permit`). Callers see it as not being the leader.
     fn refuse_without_permit(&self, waiting: &mut VecDeque<Proposal>) {
         if self.group == ROOT_GROUP || self.permit.is_valid() {
             return;
@@ -151,8 +150,8 @@ impl<R: AsyncRuntime> Batcher<R> {
         self.metrics.observe_entry(replies.len());
         let deadline = Instant::now() + self.proposal_timeout;
         let id = self.outstanding.insert(term, deadline, replies, slot);
-        let pending = PendingId { outstanding: self.outstanding.clone(), id };
-        let responder = Callback::new(move |result| pending.resolve(outcome::<R>(result)));
+        let outstanding = self.outstanding.clone();
+        let responder = Callback::new(move |result| outstanding.resolve(id, outcome::<R>(result)));
         let writing = self.raft.write(Payload(entry)).with_leader(CommittedLeaderId::new(term)).responder(responder);
         // A stopped replica drops the responder, which notifies the callers.
         writing.await.ok();
@@ -174,7 +173,6 @@ async fn until_stopped(leadership: &mut watch::Receiver<Leadership>) {
     while leadership.changed().await.is_ok() {}
 }
 
-/// Removes and returns the proposals that exceed `bytes_max`.
 fn take_oversized(waiting: &mut VecDeque<Proposal>, bytes_max: usize) -> VecDeque<Proposal> {
     let fits = |proposal: &Proposal| proposal.entry.len() <= bytes_max;
     if waiting.iter().all(fits) {

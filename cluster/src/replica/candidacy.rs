@@ -28,7 +28,7 @@ pub(super) struct Candidacy {
     /// Set once no other process is found to use this node's identity.
     is_verified: Arc<AtomicBool>,
     /// Whether elections are currently enabled in openraft.
-    stands: AtomicBool,
+    may_campaign: AtomicBool,
 }
 
 impl Candidacy {
@@ -46,7 +46,7 @@ impl Candidacy {
             snapshots,
             required_index: AtomicU64::new(required_index),
             is_verified,
-            stands: AtomicBool::new(false),
+            may_campaign: AtomicBool::new(false),
         })
     }
 
@@ -55,7 +55,7 @@ impl Candidacy {
     }
 
     pub(super) fn may_campaign(&self) -> bool {
-        self.stands.load(Ordering::Acquire)
+        self.may_campaign.load(Ordering::Acquire)
     }
 
     pub(super) async fn abstain_until(&self, index: u64) {
@@ -69,9 +69,9 @@ impl Candidacy {
         }
     }
 
-    /// Updates the state from the last log index, and from this node's incarnation ID in the newest membership
-    /// (`listed`). Returns whether the replica may stand for election, but only if that has changed.
-    pub(super) async fn update(&self, last_log: u64, listed: Option<u64>) -> Option<bool> {
+    /// Takes the last log index and this node's incarnation ID in the newest membership. Returns whether the replica
+    /// may stand for election, but only if that has changed.
+    pub(super) async fn update(&self, last_log: u64, member_incarnation: Option<u64>) -> Option<bool> {
         if !self.may_vote() && last_log >= self.required_index.load(Ordering::Acquire) {
             match self.snapshots.clear_removal(self.group).await {
                 Ok(()) => self.required_index.store(0, Ordering::Release),
@@ -81,11 +81,11 @@ impl Candidacy {
                 }
             }
         }
-        let is_member = listed.is_some_and(|incarnation| self.dir.matches(incarnation));
-        let stands = is_member && self.may_vote() && self.is_verified.load(Ordering::Acquire);
+        let is_member = member_incarnation.is_some_and(|incarnation| self.dir.matches(incarnation));
+        let may_campaign = is_member && self.may_vote() && self.is_verified.load(Ordering::Acquire);
         // A deliberate bug, which only mutation tests enable.
-        let stands = stands || planted(Bug::StandsAsAnother);
-        let changed = self.stands.swap(stands, Ordering::AcqRel) != stands;
-        changed.then_some(stands)
+        let may_campaign = may_campaign || planted(Bug::StandsAsAnother);
+        let changed = self.may_campaign.swap(may_campaign, Ordering::AcqRel) != may_campaign;
+        changed.then_some(may_campaign)
     }
 }

@@ -17,7 +17,6 @@ const PENDING_MAX: usize = 16;
 
 type Digest = BoxFuture<'static, Result<u64, MachineError>>;
 
-/// A digest that the state machine is still computing.
 pub(crate) struct PendingDigest {
     index: u64,
     digest: Digest,
@@ -25,22 +24,17 @@ pub(crate) struct PendingDigest {
 
 pub(crate) struct Digests {
     /// Identifies this run of the replica, so that peers discard the digests of earlier runs.
-    incarnation: u64,
-    /// The number of entries between digests.
+    pub(crate) run_id: u64,
     interval: u64,
     pending: mpsc::Sender<PendingDigest>,
     by_index: Mutex<BTreeMap<u64, u64>>,
 }
 
 impl Digests {
-    pub(crate) fn new(incarnation: u64, interval: u64) -> (Self, mpsc::Receiver<PendingDigest>) {
+    pub(crate) fn new(run_id: u64, interval: u64) -> (Self, mpsc::Receiver<PendingDigest>) {
         let (pending, queue) = mpsc::channel(PENDING_MAX);
-        let digests = Digests { incarnation, interval: interval.max(1), pending, by_index: Mutex::default() };
+        let digests = Digests { run_id, interval: interval.max(1), pending, by_index: Mutex::default() };
         (digests, queue)
-    }
-
-    pub(crate) fn incarnation(&self) -> u64 {
-        self.incarnation
     }
 
     /// Returns whether a digest is due after the entry at `index`. All replicas choose the same indexes.
@@ -65,7 +59,7 @@ impl Digests {
         let Ok(digest) = digest.await else {
             return Some(());
         };
-        let mut by_index = self.lock();
+        let mut by_index = lock(&self.by_index);
         by_index.insert(index, digest);
         while by_index.len() > RETAINED {
             by_index.pop_first();
@@ -75,24 +69,20 @@ impl Digests {
 
     /// Discards all digests, which no longer describe the state after a snapshot is installed.
     pub(crate) fn clear(&self) {
-        self.lock().clear();
+        lock(&self.by_index).clear();
     }
 
     pub(crate) fn all(&self) -> BTreeMap<u64, u64> {
-        self.lock().clone()
+        lock(&self.by_index).clone()
     }
 
     pub(crate) fn after(&self, index: u64) -> BTreeMap<u64, u64> {
-        let by_index = self.lock();
+        let by_index = lock(&self.by_index);
         let later = by_index.range(index.saturating_add(1)..);
         later.map(|(index, digest)| (*index, *digest)).collect()
     }
 
     pub(crate) fn has(&self, index: u64) -> bool {
-        self.lock().contains_key(&index)
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, u64>> {
-        lock(&self.by_index)
+        lock(&self.by_index).contains_key(&index)
     }
 }

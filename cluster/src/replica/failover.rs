@@ -24,17 +24,20 @@ use crate::types::Types;
 
 /// The number of pre-votes that a follower starts. The first may fail if the others have not yet noticed the loss.
 const ATTEMPTS: usize = 3;
+pub(super) const WITH_PRE_VOTE: bool = true;
 /// How long a leader may refuse connections while its own are open, as happens when its firewall is reloaded.
 const GRACE_HEARTBEATS: u32 = 6;
 
-/// Whether the last suspicion has turned out to be false.
+/// Enforces the leader's lease in openraft's place, after the leader was wrongly suspected.
 #[derive(Default)]
-pub(super) struct RestoredLease(AtomicBool);
+pub(super) struct RestoredLease {
+    is_restored: AtomicBool,
+}
 
 impl RestoredLease {
     /// Returns whether a pre-vote must be refused, because the leader was heard recently.
     pub(super) async fn holds<R: AsyncRuntime>(&self, raft: &openraft::Raft<Types<R>, Adapter>) -> bool {
-        if !self.0.load(Ordering::Acquire) {
+        if !self.is_restored.load(Ordering::Acquire) {
             return false;
         }
         let lease = Duration::from_millis(raft.config().election_timeout_max);
@@ -90,7 +93,7 @@ impl<R: AsyncRuntime> Failover<R> {
             () = liveness.until_silent() => true,
             () = self.until_refused(leader, &link) => false,
         };
-        self.lease.0.store(false, Ordering::Release);
+        self.lease.is_restored.store(false, Ordering::Release);
 
         // Simulate a leadership transfer to a node other than this one. That makes openraft end the leader's lease,
         // during which this replica would neither vote nor stand.
@@ -98,34 +101,35 @@ impl<R: AsyncRuntime> Failover<R> {
         let result = self.raft.handle_transfer_leader(end_lease).await;
         result.ok()?.ok()?;
 
-        let standing = self.stand(position, followers.len());
+        let campaigning = self.campaign(position, followers.len());
+        // Campaign, and then wait until the leader is back. If another is elected first, `run` cancels this.
         if is_silent {
             tokio::select! {
                 biased;
                 () = liveness.until_heard() => {}
-                _ = standing => liveness.until_heard().await,
+                _ = campaigning => liveness.until_heard().await,
             }
         } else {
             tracing::info!(group = self.group, leader, "the leader refuses connections");
-            standing.await?;
+            campaigning.await?;
             let dialer = &self.peers.dialing.dialer;
             while dialer.is_refused(&link.address.get()).await {
                 sleep(self.heartbeat).await;
             }
         }
-        self.lease.0.store(true, Ordering::Release);
+        self.lease.is_restored.store(true, Ordering::Release);
         Some(())
     }
 
     /// Followers take turns, so that they do not split the vote. The order varies by group, to spread the leaders.
-    async fn stand(&self, position: usize, followers: usize) -> Option<()> {
+    async fn campaign(&self, position: usize, followers: usize) -> Option<()> {
         let turn = self.heartbeat / 2;
         let turns = u32::try_from(followers).ok()?;
         let own_turn = (u32::try_from(position).ok()? + self.group) % turns;
         sleep(turn / 4 + turn * own_turn).await;
         for _ in 0..ATTEMPTS {
             if self.candidacy.may_campaign() {
-                self.raft.trigger().elect(true).await.ok()?;
+                self.raft.trigger().elect(WITH_PRE_VOTE).await.ok()?;
             }
             sleep(turn * turns).await;
         }

@@ -2,7 +2,7 @@
 //!
 //! Knowing a leader is not enough, because a follower that is cut off keeps naming its last one.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 
 use onsale_map::NodeId;
 use tokio::time::Instant;
@@ -15,44 +15,40 @@ struct State {
     current_at: Instant,
     /// The oldest and the newest commit index that are not applied yet, and when each was reported. The oldest is kept
     /// because, under load, the newest is always replaced before it is applied.
-    awaited: [Option<(Instant, u64)>; 2],
-    ignored: Option<NodeId>,
+    unapplied: [Option<(Instant, u64)>; 2],
+    ignored_leader: Option<NodeId>,
 }
 
 impl Freshness {
     pub(super) fn new(started: Instant) -> Self {
-        Freshness(Mutex::new(State { current_at: started, awaited: [None; 2], ignored: None }))
+        Freshness(Mutex::new(State { current_at: started, unapplied: [None; 2], ignored_leader: None }))
     }
 
     /// Returns when the replica was last up to date, or else when it started.
     pub(crate) fn current_at(&self) -> Instant {
-        self.lock().current_at
+        lock(&self.0).current_at
     }
 
     /// Sets the leader whose heartbeats prove nothing, because it has lost its majority.
     pub(crate) fn ignore(&self, leader: Option<NodeId>) {
-        self.lock().ignored = leader;
+        lock(&self.0).ignored_leader = leader;
     }
 
     pub(super) fn record_commit(&self, leader: NodeId, index: u64, at: Instant) {
-        let mut state = self.lock();
-        if state.ignored != Some(leader) {
+        let mut state = lock(&self.0);
+        if state.ignored_leader != Some(leader) {
             let newest = Some((at, index));
-            state.awaited = [state.awaited[0].or(newest), newest];
+            state.unapplied = [state.unapplied[0].or(newest), newest];
         }
     }
 
     pub(super) fn record_applied(&self, applied: u64) {
-        let state = &mut *self.lock();
-        for awaited in &mut state.awaited {
-            if let Some((at, _)) = awaited.take_if(|(_, index)| *index <= applied) {
+        let state = &mut *lock(&self.0);
+        for unapplied in &mut state.unapplied {
+            if let Some((at, _)) = unapplied.take_if(|(_, index)| *index <= applied) {
                 state.current_at = state.current_at.max(at);
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        lock(&self.0)
     }
 }
 

@@ -10,7 +10,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::group::{BarrierFailure, Group, Leadership, ProposeReply};
 
-/// The maximum number of proposals that may wait for the batcher.
 const PROPOSALS_MAX: usize = 4_096;
 /// The maximum number of readers that may wait for the next quorum round.
 const BARRIERS_MAX: usize = 4_096;

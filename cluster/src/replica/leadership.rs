@@ -126,11 +126,11 @@ impl<R: AsyncRuntime> Watcher<R> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let term = metrics.current_term;
-        let applied = *self.applied_term.borrow() == term || planted(Bug::ReadOvertakes);
-        let alone = metrics.membership_config.voter_ids().count() == 1;
+        let has_applied_term = *self.applied_term.borrow() == term || planted(Bug::ReadOvertakes);
+        let is_alone = metrics.membership_config.voter_ids().count() == 1;
         let has_quorum = metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() <= self.quorum_timeout);
         let has_quorum = has_quorum || planted(Bug::ReadUnproved);
-        let leads = metrics.state == ServerState::Leader && applied && (alone || has_quorum);
+        let leads = metrics.state == ServerState::Leader && has_applied_term && (is_alone || has_quorum);
         Observation { leader: metrics.current_leader, term, leads }
     }
 
@@ -203,7 +203,7 @@ impl<R: AsyncRuntime> Watcher<R> {
 struct Recovery {
     /// The last log index when a leader first made contact. All of it may have been applied before the restart. Later
     /// entries are not awaited, because under load they never stop coming.
-    tail: Option<u64>,
+    initial_last_index: Option<u64>,
 }
 
 impl Recovery {
@@ -211,10 +211,10 @@ impl Recovery {
     /// lower than what this replica once applied.
     fn is_over(&mut self, committed: u64, last_log: Option<u64>, applied: u64) -> bool {
         let last_log = last_log.unwrap_or(0);
-        let tail = *self.tail.get_or_insert(last_log);
+        let initial_last_index = *self.initial_last_index.get_or_insert(last_log);
         // The leader may have truncated uncommitted entries. If the log ended at 10 and now ends at 8, a commit index
         // of 8 is enough.
-        committed >= tail.min(last_log) && applied >= committed
+        committed >= initial_last_index.min(last_log) && applied >= committed
     }
 }
 

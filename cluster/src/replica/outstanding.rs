@@ -2,7 +2,7 @@
 //! response, the loss of leadership and the deadline.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 use onsale_map::Term;
 use tokio::time::Instant;
@@ -34,7 +34,7 @@ struct Waiting {
 impl PendingProposals {
     /// Registers the callbacks of one entry, and returns the ID with which to resolve them.
     pub(crate) fn insert(&self, term: Term, deadline: Instant, replies: Vec<ProposeReply>, slot: Slot) -> u64 {
-        let mut entries = self.lock();
+        let mut entries = lock(&self.entries);
         entries.next += 1;
         let id = entries.next;
         let waiting = Waiting { term, deadline, replies, _slot: slot };
@@ -44,7 +44,7 @@ impl PendingProposals {
 
     /// Reports an entry's outcome to its callers, unless they already have one.
     pub(crate) fn resolve(&self, id: u64, outcome: ProposalOutcome) {
-        let waiting = self.lock().by_id.remove(&id);
+        let waiting = lock(&self.entries).by_id.remove(&id);
         if let Some(waiting) = waiting {
             waiting.respond(outcome);
         }
@@ -60,12 +60,12 @@ impl PendingProposals {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.lock().by_id.len()
+        lock(&self.entries).by_id.len()
     }
 
     fn abandon_if(&self, matches: impl Fn(&Waiting) -> bool) {
         let abandoned: Vec<Waiting> = {
-            let mut entries = self.lock();
+            let mut entries = lock(&self.entries);
             let matching = entries.by_id.iter().filter(|(_, it)| matches(it));
             let ids: Vec<u64> = matching.map(|(id, _)| *id).collect();
             Vec::from_iter(ids.iter().filter_map(|id| entries.by_id.remove(id)))
@@ -81,10 +81,6 @@ impl PendingProposals {
             waiting.respond(outcome);
         }
     }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Entries> {
-        lock(&self.entries)
-    }
 }
 
 impl Waiting {
@@ -92,17 +88,5 @@ impl Waiting {
         for reply in self.replies {
             reply(outcome);
         }
-    }
-}
-
-/// The handle with which Raft's responder resolves an entry.
-pub(crate) struct PendingId {
-    pub(crate) outstanding: Arc<PendingProposals>,
-    pub(crate) id: u64,
-}
-
-impl PendingId {
-    pub(crate) fn resolve(self, outcome: ProposalOutcome) {
-        self.outstanding.resolve(self.id, outcome);
     }
 }

@@ -5,8 +5,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The number of entries that the first request leaves.
-const RESERVE: u64 = 3;
+const RESERVED_ENTRIES: u64 = 3;
 
 #[derive(Default)]
 pub(super) struct Purges {
@@ -14,10 +13,9 @@ pub(super) struct Purges {
 }
 
 impl Purges {
-    /// Returns the index to request next, which is at most `upto`.
     pub(crate) fn next_index(&self, upto: u64) -> u64 {
         let requested = self.requested.load(Ordering::Relaxed);
-        let step = upto.saturating_sub(RESERVE).max(requested + 1).min(upto);
+        let step = upto.saturating_sub(RESERVED_ENTRIES).max(requested + 1).min(upto);
         self.requested.store(step, Ordering::Relaxed);
         step
     }

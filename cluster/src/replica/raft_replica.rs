@@ -19,7 +19,7 @@ use super::adapter::{Adapter, Progress};
 use super::batcher::Batcher;
 use super::candidacy::Candidacy;
 use super::digests::Digests;
-use super::failover::{Failover, RestoredLease};
+use super::failover::{Failover, RestoredLease, WITH_PRE_VOTE};
 use super::freshness::Freshness;
 use super::handle::Handle;
 use super::leadership::Watcher;
@@ -51,7 +51,10 @@ type Raft<R> = openraft::Raft<Types<R>, Adapter>;
 /// The maximum lag, in entries, of a voter that may receive the leadership.
 const TRANSFER_LAG_MAX: u64 = 1_000;
 
-const NO_VOTE: &str = "this replica cannot vote yet: it has just started or is catching up";
+/// Former voters remain as learners until they are removed separately.
+const KEEP_AS_LEARNERS: bool = true;
+
+const CANNOT_VOTE_YET: &str = "this replica cannot vote yet: it has just started or is catching up";
 
 /// The dependencies that all replicas of a node share.
 pub(crate) struct ReplicaContext {
@@ -259,20 +262,16 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     fn has_membership(&self, members: &Membership) -> bool {
-        let metrics = self.raft.metrics();
-        let metrics = metrics.borrow_watched();
-        metrics.membership_config.membership() == members
+        self.raft.metrics().borrow_watched().membership_config.membership() == members
     }
 
     fn membership_log_id(&self) -> Option<LogId> {
-        let metrics = self.raft.metrics();
-        let metrics = metrics.borrow_watched();
-        *metrics.committed_membership_config.log_id()
+        *self.raft.metrics().borrow_watched().committed_membership_config.log_id()
     }
 
     fn backlog(&self) -> u64 {
         let status = self.status();
-        let waiting = self.machine.upgrade().map_or(0, |machine| machine.behind());
+        let waiting = self.machine.upgrade().map_or(0, |machine| machine.backlog());
         status.committed.saturating_sub(status.applied) + waiting
     }
 
@@ -333,7 +332,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
 
     async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
         if !self.candidacy.may_vote() {
-            return Err(NO_VOTE.into());
+            return Err(CANNOT_VOTE_YET.into());
         }
         let own_vote = self.raft.metrics().borrow_watched().vote;
         let response = self.raft.vote(to_vote_request::<R>(ballot, own_vote)).await;
@@ -342,7 +341,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
 
     async fn pre_vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
         if !self.candidacy.may_vote() {
-            return Err(NO_VOTE.into());
+            return Err(CANNOT_VOTE_YET.into());
         }
         let (candidate, candidate_last) = (ballot.vote.leader_id.voted_for, ballot.last_log_id);
         let response = self.raft.pre_vote(VoteRequest::new(ballot.vote, ballot.last_log_id)).await;
@@ -361,7 +360,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             && self.candidacy.may_campaign()
             && self.status().voters.len() == 3
         {
-            self.raft.trigger().elect(true).await.ok();
+            self.raft.trigger().elect(WITH_PRE_VOTE).await.ok();
         }
         Ok(response)
     }
@@ -373,7 +372,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         last_log_id: Option<LogId>,
     ) -> Result<Result<(), String>, String> {
         if to == self.node && !self.candidacy.may_campaign() {
-            return Ok(Err(NO_VOTE.into()));
+            return Ok(Err(CANNOT_VOTE_YET.into()));
         }
         let request = TransferLeaderRequest::new(from, to, last_log_id);
         match self.raft.handle_transfer_leader(request).await {
@@ -397,21 +396,20 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     async fn add_learner(&self, node: NodeId, peer: Peer) -> Result<(), MembersFailure> {
-        // `false`: do not wait for the learner to catch up.
-        let added = self.raft.add_learner(node, peer, false).await;
+        let waits_until_caught_up = false;
+        let added = self.raft.add_learner(node, peer, waits_until_caught_up).await;
         added.map(drop).map_err(members_failure)
     }
 
     async fn set_voters(&self, voters: BTreeSet<NodeId>) -> Result<(), MembersFailure> {
         let change = ChangeMembers::ReplaceAllVoters(voters);
-        // Former voters remain as learners until they are removed separately.
-        let changed = self.raft.change_membership(change, true).await;
+        let changed = self.raft.change_membership(change, KEEP_AS_LEARNERS).await;
         changed.map(drop).map_err(members_failure)
     }
 
     async fn remove_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembersFailure> {
         let change = ChangeMembers::RemoveNodes(nodes);
-        let changed = self.raft.change_membership(change, true).await;
+        let changed = self.raft.change_membership(change, KEEP_AS_LEARNERS).await;
         changed.map(drop).map_err(members_failure)
     }
 
@@ -444,19 +442,16 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if lag.is_none_or(|lag| *lag > TRANSFER_LAG_MAX) {
             return Err(TransferRefused::Lags(to));
         }
-        let result = self.raft.trigger().transfer_leader(to).await;
-        result.map_err(|_| TransferRefused::Stopped)
+        self.raft.trigger().transfer_leader(to).await.map_err(|_| TransferRefused::Stopped)
     }
 
     async fn take_snapshot(&self) -> Result<(), String> {
-        let result = self.raft.trigger().snapshot().await;
-        result.map_err(|fatal| fatal.to_string())
+        self.raft.trigger().snapshot().await.map_err(|fatal| fatal.to_string())
     }
 
     async fn purge(&self, upto: u64) -> Result<(), String> {
         let step = self.purges.next_index(upto);
-        let result = self.raft.trigger().purge_log(step).await;
-        result.map_err(|fatal| fatal.to_string())
+        self.raft.trigger().purge_log(step).await.map_err(|fatal| fatal.to_string())
     }
 
     async fn abstain_until(&self, index: u64) {

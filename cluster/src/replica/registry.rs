@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
+use onsale_log::peer::v1 as pb;
 use onsale_map::{GroupId, NodeId, ROOT_GROUP, Term};
 
 use super::{Replica, ReplicaState};
@@ -20,7 +21,6 @@ pub(crate) struct Replicas {
     is_yielding: AtomicBool,
 }
 
-/// A leader's report on its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LeaderReport {
     pub(crate) group: GroupId,
@@ -29,11 +29,16 @@ pub(crate) struct LeaderReport {
     pub(crate) learners: BTreeSet<NodeId>,
     /// Whether the membership is committed and not joint.
     pub(crate) settled: bool,
-    /// The membership's log index.
     pub(crate) members_index: u64,
 }
 
 impl LeaderReport {
+    pub(crate) fn into_proto(self) -> pb::LedGroup {
+        let LeaderReport { group, term, voters, learners, settled, members_index } = self;
+        let (voters, learners) = (Vec::from_iter(voters), Vec::from_iter(learners));
+        pb::LedGroup { group_id: group, term, voters, learners, settled, members_index }
+    }
+
     pub(crate) fn lists(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
@@ -90,7 +95,6 @@ impl Replicas {
         self.all().into_iter().filter(|(_, replica)| is_electable(replica.as_ref())).map(|(group, _)| group).collect()
     }
 
-    /// Returns the groups that this node leads.
     pub(crate) fn led_groups(&self) -> Vec<LeaderReport> {
         self.all()
             .into_iter()

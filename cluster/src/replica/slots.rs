@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Duration;
 
 /// The limit on small entries in flight: one can replicate while the next is being written.
-const SMALL_AT_ONCE: usize = 2;
+const SMALL_IN_FLIGHT_MAX: usize = 2;
 /// An entry of this size, about 200 commands, counts as full and does not wait.
 const SMALL_BYTES: usize = 16 << 10;
 /// The longest that a small entry waits for other small ones.
@@ -27,7 +27,7 @@ pub(super) struct Slot {
 
 impl Slots {
     pub fn new(all: usize) -> Slots {
-        Slots { all: Arc::new(Semaphore::new(all)), small: Arc::new(Semaphore::new(SMALL_AT_ONCE)) }
+        Slots { all: Arc::new(Semaphore::new(all)), small: Arc::new(Semaphore::new(SMALL_IN_FLIGHT_MAX)) }
     }
 
     /// Waits for a slot, which is enough for a full entry. Returns `None` if the semaphore is closed.
@@ -56,7 +56,7 @@ mod tests {
     async fn small_entries_wait_for_each_other_and_full_ones_do_not() {
         let slots = Slots::new(4);
         let mut in_flight = Vec::new();
-        for _ in 0..SMALL_AT_ONCE {
+        for _ in 0..SMALL_IN_FLIGHT_MAX {
             let mut slot = slots.acquire().await.unwrap();
             slots.admit_small(&mut slot).now_or_never().unwrap();
             in_flight.push(slot);

@@ -34,7 +34,6 @@ pub struct GroupStatus {
     pub lag: BTreeMap<NodeId, u64>,
     /// The newest membership is committed and not joint.
     pub settled: bool,
-    /// The log index of the newest membership.
     pub members_index: u64,
     /// The target voters of a committed joint membership whose second phase is still pending.
     pub pending_voters: Option<BTreeSet<NodeId>>,

@@ -10,7 +10,7 @@ use onsale_map::{Map, MapRejection, NodeId};
 use prost::Message;
 use tokio::sync::oneshot;
 
-use super::machine::SharedMap;
+use super::machine::{ProposalId, SharedMap};
 use crate::components::WallClock;
 use crate::group::{Group, ProposalOutcome};
 
@@ -50,7 +50,7 @@ impl MapChanger {
         };
         let term = root.leadership().term;
         let proposal = self.next_proposal.fetch_add(1, Ordering::Relaxed);
-        let id = (self.proposer, proposal);
+        let id = ProposalId { proposer: self.proposer, number: proposal };
         let entry = MapEntry {
             changes: vec![MapChange {
                 proposer: self.proposer,
@@ -61,7 +61,7 @@ impl MapChanger {
             }],
         };
         let outcome = self.published.register_waiter(id);
-        let _guard = WaitGuard(&self.published, id);
+        let _guard = WaitGuard { map: &self.published, id };
         let (reply, response) = oneshot::channel();
         let queued = root.propose(
             term,
@@ -91,11 +91,13 @@ impl MapChanger {
     }
 }
 
-/// Unregisters a waiting proposer when it finishes or is cancelled.
-struct WaitGuard<'a>(&'a SharedMap, (u64, u64));
+struct WaitGuard<'a> {
+    map: &'a SharedMap,
+    id: ProposalId,
+}
 
 impl Drop for WaitGuard<'_> {
     fn drop(&mut self) {
-        self.0.remove_waiter(self.1);
+        self.map.remove_waiter(self.id);
     }
 }

@@ -20,8 +20,13 @@ use crate::machine::{Committed, Encode, Machine, MachineError};
 use crate::mutex::lock;
 use crate::shared_level::SharedLevel;
 
-/// The result of applying a change: the new map, or a rejection.
 pub(crate) type ApplyResult = Result<Arc<Map>, MapRejection>;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ProposalId {
+    pub(super) proposer: u64,
+    pub(super) number: u64,
+}
 
 /// The published map, shared by the machine and its readers.
 pub(crate) struct SharedMap {
@@ -34,8 +39,8 @@ pub(crate) struct SharedMap {
     version: watch::Sender<u64>,
     level: SharedLevel,
     pub(crate) file_reader: FileReader,
-    /// The proposers on this node that await an outcome, by proposer ID and proposal number.
-    waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>>,
+    /// The proposers on this node that await an outcome.
+    waiting: Mutex<BTreeMap<ProposalId, oneshot::Sender<ApplyResult>>>,
 }
 
 /// The version before the published one, and the changes between the two.
@@ -79,20 +84,20 @@ impl SharedMap {
         self.version.subscribe()
     }
 
-    pub(super) fn register_waiter(&self, id: (u64, u64)) -> oneshot::Receiver<ApplyResult> {
+    pub(super) fn register_waiter(&self, id: ProposalId) -> oneshot::Receiver<ApplyResult> {
         let (done, outcome) = oneshot::channel();
-        self.waiting().insert(id, done);
+        lock(&self.waiting).insert(id, done);
         outcome
     }
 
-    pub(super) fn remove_waiter(&self, id: (u64, u64)) {
-        self.waiting().remove(&id);
+    pub(super) fn remove_waiter(&self, id: ProposalId) {
+        lock(&self.waiting).remove(&id);
     }
 
     /// Returns a mutable copy of the published map. To avoid cloning a large map, it recycles the previous version by
     /// replaying the last changes on it, unless a reader still holds that version.
     fn draft(&self) -> Map {
-        let previous = self.previous().take();
+        let previous = lock(&self.previous).take();
         if let Some(Previous { map, changes }) = previous
             && let Some(mut map) = Arc::into_inner(map)
         {
@@ -104,10 +109,6 @@ impl SharedMap {
             return map;
         }
         Map::clone(&self.map())
-    }
-
-    fn previous(&self) -> std::sync::MutexGuard<'_, Option<Previous>> {
-        lock(&self.previous)
     }
 
     /// `changes` lead from the published map to this one. A map from a snapshot has none.
@@ -124,13 +125,9 @@ impl SharedMap {
         }
         let old = self.map.swap(map.clone());
         drop(changed);
-        *self.previous() = changes.map(|changes| Previous { map: old, changes });
+        *lock(&self.previous) = changes.map(|changes| Previous { map: old, changes });
         self.version.send_replace(map.version);
         map
-    }
-
-    fn waiting(&self) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
-        lock(&self.waiting)
     }
 }
 
@@ -183,7 +180,7 @@ impl Machine for RootMachine {
         let applied = changes.changes.iter().filter_map(|it| it.change.clone()).collect();
         let mut outcomes = Vec::with_capacity(changes.changes.len());
         for change in changes.changes {
-            let id = (change.proposer, change.proposal);
+            let id = ProposalId { proposer: change.proposer, number: change.proposal };
             let outcome = match &change.change {
                 Some(change) => map.apply(change),
                 None => Err(MapRejection::Empty),
@@ -192,7 +189,7 @@ impl Machine for RootMachine {
             outcomes.push((id, outcome));
         }
         let map = self.published.publish(map, Some(applied));
-        let mut waiting = self.published.waiting();
+        let mut waiting = lock(&self.published.waiting);
         for (id, outcome) in outcomes {
             if let Some(proposer) = waiting.remove(&id) {
                 // The proposer may have stopped waiting.
@@ -215,7 +212,7 @@ impl Machine for RootMachine {
         let audit_log = audit_log.map_err(|error| MachineError::BadSnapshot(error.to_string()))?;
         *self.published.audit_log() = audit_log;
         // Dropped channels tell the proposers that the outcome is unknown.
-        self.published.waiting().clear();
+        lock(&self.published.waiting).clear();
         self.published.publish(map, None);
         Ok(())
     }

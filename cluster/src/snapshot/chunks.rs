@@ -14,9 +14,9 @@ const SYNC_BYTES: u64 = 16 << 20;
 
 /// Writes and syncs a file, and returns its length and CRC-32.
 pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured) -> io::Result<(u64, u32)> {
-    let (mut body_checksum, mut number) = (crc32fast::Hasher::new(), 0);
-    while let Some(piece) = state(number) {
-        number += 1;
+    let (mut body_checksum, mut piece_number) = (crc32fast::Hasher::new(), 0);
+    while let Some(piece) = state(piece_number) {
+        piece_number += 1;
         let piece = piece.map_err(io::Error::other)?;
         for chunk in piece.chunks(CHUNK_BYTES) {
             let offset = encoder.offset();
@@ -30,6 +30,7 @@ pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured
             }
         }
     }
+    // The header comes first in the file, but is known only now.
     let offset = encoder.offset();
     let (mut head, tail) = encoder.finish()?;
     body_checksum.update(&tail);
@@ -37,6 +38,7 @@ pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured
     checksum.update(&head);
     checksum.combine(&body_checksum);
     if offset == head.len() as u64 {
+        // Nothing has been written yet, so one write is enough.
         head.extend_from_slice(&tail);
     } else {
         file.write_at(offset, &tail).await?;
@@ -49,8 +51,14 @@ pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured
     Ok((offset + tail.len() as u64, checksum.finalize()))
 }
 
-/// Returns a file's head, length and CRC-32, or its damage.
-pub(super) async fn verify(group: GroupId, file: &dyn File) -> io::Result<Result<(Head, u64, u32), DecodeError>> {
+pub(super) struct Verified {
+    pub(super) head: Head,
+    pub(super) length: u64,
+    pub(super) checksum: u32,
+}
+
+/// The inner error means that the file's content is damaged.
+pub(super) async fn verify(group: GroupId, file: &dyn File) -> io::Result<Result<Verified, DecodeError>> {
     let length = file.len().await?;
     let (mut verifier, mut checksum) = (Verifier::new(group), crc32fast::Hasher::new());
     for offset in (0..length).step_by(CHUNK_BYTES) {
@@ -61,5 +69,5 @@ pub(super) async fn verify(group: GroupId, file: &dyn File) -> io::Result<Result
             return Ok(Err(damage));
         }
     }
-    Ok(verifier.finish().map(|head| (head, length, checksum.finalize())))
+    Ok(verifier.finish().map(|head| Verified { head, length, checksum: checksum.finalize() }))
 }

@@ -87,10 +87,7 @@ impl Encoder {
     pub(super) fn new(group: GroupId, meta: &SnapshotMeta, level: Level) -> io::Result<Encoder> {
         let meta = pb::SnapshotHeader {
             last_log_id: meta.last_log_id.as_ref().map(wire::encode_log_id),
-            membership: Some(wire::encode_membership(
-                meta.last_membership.log_id().as_ref(),
-                meta.last_membership.membership(),
-            )),
+            membership: Some(wire::encode_stored_membership(&meta.last_membership)),
             log_level: level::to_proto(level),
             ..Default::default()
         }
@@ -143,11 +140,9 @@ impl Encoder {
     }
 }
 
-/// A file's header and metadata.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Head {
     pub(crate) meta: SnapshotMeta,
-    /// The log level at which the file was written.
     pub(crate) level: Level,
     len: usize,
     compressed_len: u64,
@@ -287,7 +282,6 @@ pub fn unpack(group: GroupId, index: u64, file: ByteStream) -> io::Result<ByteSt
     Ok(Box::pin(futures::stream::try_unfold((Decoder::new(group)?, file), next)))
 }
 
-/// Builds a file in memory.
 pub(crate) fn encode(group: GroupId, meta: &SnapshotMeta, state: &[u8], level: Level) -> io::Result<Vec<u8>> {
     let mut encoder = Encoder::new(group, meta, level)?;
     let compressed = encoder.push(state)?.unwrap_or_default();

@@ -22,8 +22,8 @@ pub(crate) struct IncomingSnapshot {
 impl IncomingSnapshot {
     pub(super) async fn begin(store: SnapshotStore, group: GroupId) -> io::Result<Self> {
         // Two leaders of different terms may send at once: each gets its own file.
-        let count = store.next_count();
-        let name = format!("received-{group}-{count}{TEMP_SUFFIX}");
+        let number = store.next_file_number();
+        let name = format!("received-{group}-{number}{TEMP_SUFFIX}");
         let file_name = name.clone();
         let file = store.run(move |disk| async move { recreate(&disk, &file_name).await }).await?;
         let temp = Arc::new(TempFile { store: store.clone(), name });

@@ -1,7 +1,7 @@
 //! The snapshot directory, which also holds small marker and metadata files about this node. One dedicated thread runs
 //! all its disk work as a queue of jobs.
 //!
-//! A snapshot's *level* is the log level (the version of the log's commands and rules) that is needed to read it.
+//! A snapshot's *level* is the log level that is needed to read it.
 
 use std::io;
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use onsale_map::level::Level;
 use onsale_map::{GroupId, level};
 use tokio::sync::{mpsc, oneshot};
 
+use super::chunks::Verified;
 use super::format::{self, CHUNK_BYTES, DecodeError, Encoder};
 use super::{IncomingSnapshot, chunks};
 use crate::components::{Components, WorkerSpawner};
@@ -92,7 +93,6 @@ impl SnapshotFile {
         }))
     }
 
-    /// Reads and verifies the state in the file.
     pub(crate) fn state(&self, group: GroupId, meta: &SnapshotMeta) -> io::Result<ByteStream> {
         let (name, index) = (self.name.clone(), meta.last_log_id.map_or(0, |it| it.index));
         let state = format::unpack(group, index, self.clone().stream(CHUNK_BYTES))?;
@@ -113,7 +113,7 @@ impl SnapshotFile {
 impl SnapshotStore {
     /// Starts the thread, and deletes the temporary files of earlier processes.
     pub(crate) async fn open(components: &Components, level: SharedLevel) -> io::Result<Self> {
-        let store = Self::start(components.snapshot_disk.clone(), &components.lanes, level);
+        let store = Self::start(components.snapshot_disk.clone(), &components.workers, level);
         store
             .run(|disk| async move {
                 for name in disk.list().await? {
@@ -134,7 +134,7 @@ impl SnapshotStore {
                 job(disk.clone()).await;
             }
         };
-        spawner.run_behind("snapshots", NICENESS, Box::pin(work));
+        spawner.run_low_priority("snapshots", NICENESS, Box::pin(work));
         SnapshotStore { jobs, count: Arc::default(), level }
     }
 
@@ -178,7 +178,7 @@ impl SnapshotStore {
             while let Some(name) = names.pop() {
                 let file = disk.open(&name).await?;
                 match chunks::verify(group, file.as_ref()).await? {
-                    Ok((head, length, checksum)) => {
+                    Ok(Verified { head, length, checksum }) => {
                         let file = store.file(file, name, length, checksum, None);
                         return Ok(Some((head.meta, file)));
                     }
@@ -210,7 +210,7 @@ impl SnapshotStore {
             };
             let file = disk.open(&name).await?;
             let verified = chunks::verify(group, file.as_ref()).await?;
-            Ok(verified.ok().map(|(head, ..)| head.level))
+            Ok(verified.ok().map(|file| file.head.level))
         })
         .await
     }
@@ -235,7 +235,6 @@ impl SnapshotStore {
         Ok(SnapshotFile { name, ..received })
     }
 
-    /// Starts receiving a snapshot from a leader.
     pub(crate) async fn receive(&self, group: GroupId) -> io::Result<IncomingSnapshot> {
         IncomingSnapshot::begin(self.clone(), group).await
     }
@@ -334,7 +333,6 @@ impl SnapshotStore {
         .await
     }
 
-    /// Returns the groups that have a snapshot here.
     pub(crate) async fn groups(&self) -> io::Result<std::collections::BTreeSet<GroupId>> {
         self.run(|disk| async move {
             let names = disk.list().await?;
@@ -343,7 +341,6 @@ impl SnapshotStore {
         .await
     }
 
-    /// Returns the groups that have a stop marker.
     pub(crate) async fn stopped(&self) -> io::Result<Vec<GroupId>> {
         self.run(|disk| async move {
             let names = disk.list().await?;
@@ -353,7 +350,7 @@ impl SnapshotStore {
         .await
     }
 
-    pub(super) fn next_count(&self) -> u64 {
+    pub(super) fn next_file_number(&self) -> u64 {
         self.count.fetch_add(1, Ordering::Relaxed)
     }
 
@@ -368,7 +365,6 @@ impl SnapshotStore {
         SnapshotFile { store: self.clone(), file, name, length, checksum, _received: received }
     }
 
-    /// Runs a job on the snapshot thread.
     pub(crate) async fn run<T, F, Fut>(&self, job: F) -> io::Result<T>
     where
         T: Send + 'static,
@@ -388,7 +384,6 @@ impl SnapshotStore {
     }
 }
 
-/// The suffix of incomplete files.
 pub(super) const TEMP_SUFFIX: &str = ".tmp";
 const SUFFIX: &str = ".snap";
 
@@ -402,7 +397,7 @@ pub(crate) async fn stored_level(disk: &Arc<dyn Disk>, group: GroupId) -> io::Re
     let names = list_snapshots(disk, group).await?;
     for name in names.iter().rev() {
         let file = disk.open(name).await?;
-        if let Ok((head, ..)) = chunks::verify(group, file.as_ref()).await? {
+        if let Ok(Verified { head, .. }) = chunks::verify(group, file.as_ref()).await? {
             return Ok(Some(head.level));
         }
     }
@@ -425,11 +420,10 @@ fn file_stem(group: GroupId, meta: &SnapshotMeta) -> String {
     format!("g{group:010}-i{index:020}-t{term:020}")
 }
 
-/// The suffix of the marker for a stopped replica.
-const STOPPED: &str = "-stopped";
+const STOPPED_SUFFIX: &str = "-stopped";
 
 fn stop_marker(group: GroupId) -> String {
-    format!("g{group:010}{STOPPED}")
+    format!("g{group:010}{STOPPED_SUFFIX}")
 }
 
 fn removal_file(group: GroupId) -> String {
@@ -442,7 +436,7 @@ fn group_of(name: &str) -> Option<GroupId> {
 }
 
 fn stopped_group(name: &str) -> Option<GroupId> {
-    let group = name.strip_prefix('g')?.strip_suffix(STOPPED)?;
+    let group = name.strip_prefix('g')?.strip_suffix(STOPPED_SUFFIX)?;
     group.parse().ok()
 }
 

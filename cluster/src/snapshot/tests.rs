@@ -203,7 +203,7 @@ async fn store(disk: &MemoryDisk) -> SnapshotStore {
         net: Arc::new(Tcp),
         wall: Arc::new(SystemWallClock),
         halt: Arc::new(Stub),
-        lanes: Arc::new(Stub),
+        workers: Arc::new(Stub),
         scope: Arc::new(NoScope),
         seed: 1,
     };

@@ -19,7 +19,7 @@ use tokio::time::{Duration, Instant};
 use super::metrics::UploadMetrics;
 use super::{SUFFIX, file_name};
 use crate::components::Components;
-use crate::disk::Disk;
+use crate::disk::{Disk, remove_if_exists, write_atomically};
 use crate::mutex::lock;
 
 const QUEUE_LEN: usize = 16;
@@ -40,18 +40,18 @@ struct Directory {
     metrics: UploadMetrics,
 }
 
-/// What the directory contains, by ID.
+/// What the directory contains. Files are keyed by their hexadecimal ID, parsed as a number.
 #[derive(Default)]
 struct Index {
     present: BTreeSet<u128>,
     /// The last read failed. The file stays until it is replaced, because the error may be temporary.
     damaged: BTreeSet<u128>,
-    /// Since when the map has not listed a file.
+    /// The files that the cluster map does not list, each with the time at which that was noticed.
     unlisted: BTreeMap<u128, Instant>,
 }
 
 impl Files {
-    pub(crate) fn start(components: &Components, metrics: UploadMetrics, for_maps: &FileReader) -> Files {
+    pub(crate) fn start(components: &Components, metrics: UploadMetrics, map_reader: &FileReader) -> Files {
         let [reader, writer] = ["upload-reads", "upload-writes"].map(|name| {
             let (queue, mut jobs): (Queue, _) = mpsc::channel(QUEUE_LEN);
             let work = async move {
@@ -59,12 +59,12 @@ impl Files {
                     job.await;
                 }
             };
-            components.lanes.run(name, Box::pin(work));
+            components.workers.run(name, Box::pin(work));
             queue
         });
         let directory =
             Arc::new(Directory { snapshot_disk: components.snapshot_disk.clone(), index: Mutex::default(), metrics });
-        for_maps.attach(&directory);
+        map_reader.attach(&directory);
         Files { directory, reader, writer }
     }
 
@@ -171,12 +171,7 @@ impl Directory {
         if disk.available_bytes().is_some_and(|free| free < reserve_bytes) {
             return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is almost full"));
         }
-        remove(&*disk, PARTIAL).await?;
-        let file = disk.create(PARTIAL).await?;
-        file.write_at(0, content).await?;
-        file.sync().await?;
-        disk.rename(PARTIAL, &file_name(&upload.id)).await?;
-        disk.sync_dir().await?;
+        write_atomically(&*disk, PARTIAL, &file_name(&upload.id), content).await?;
         let mut index = self.index();
         index.present.insert(key);
         index.damaged.remove(&key);
@@ -196,7 +191,7 @@ impl Directory {
             due.map(|(key, _)| *key).collect()
         };
         for key in due {
-            remove(&*self.open()?, &file_name(&format!("{key:032x}"))).await?;
+            remove_if_exists(&*self.open()?, &file_name(&format!("{key:032x}"))).await?;
             let mut index = self.index();
             index.present.remove(&key);
             index.damaged.remove(&key);
@@ -212,13 +207,6 @@ fn key(id: &str) -> Option<u128> {
 fn verify(upload: &PutUpload, content: &[u8]) -> io::Result<u128> {
     let key = key(&upload.id).filter(|_| is_intact(upload, content));
     key.ok_or_else(|| io::Error::other("the content does not match its hash"))
-}
-
-async fn remove(disk: &dyn Disk, name: &str) -> io::Result<()> {
-    match disk.remove(name).await {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
 }
 
 /// Runs a job on a queue's thread, even if the caller stops waiting.

@@ -36,6 +36,7 @@ impl UploadMetrics {
     pub(crate) fn observe_quotas(&self, map: &Map) {
         self.used.set(map.uploads.used_bytes(None) as i64);
         self.quota.set(map.upload_quota_bytes(None) as i64);
+        // All organisers have the same quota, so any name will do.
         let quota = map.upload_quota_bytes(Some("")).max(1);
         self.fullest.set(map.uploads.largest_usage() as f64 / quota as f64);
     }

@@ -157,7 +157,7 @@ impl Harness {
             net: self.net.net(&address(alias)),
             wall: Arc::new(SystemWallClock),
             halt: Arc::new(HaltFlag(halted.clone())),
-            lanes: Arc::new(Tasks),
+            workers: Arc::new(Tasks),
             scope: match self.runtime {
                 RaftRuntime::Production => Arc::new(NoScope),
                 RaftRuntime::Seeded => Arc::new(SeededScope::new(id << 32)),

@@ -1,17 +1,15 @@
 //! The after-sale commands of `onsale ctl`: `policy`, `returns`, `check-ins`, `notifications` and `unusual`.
-//!
-//! `report` renders a JSON response from a space-separated list of fields, and from tables given as `(array, columns)`.
-//! `unchanged::run_and_compare` reads a resource before and after a request, to learn whether the request changed it.
 
 use std::path::PathBuf;
 
 use clap::Subcommand;
 use onsale_api::requests::{CancelEvent, Goodwill, Postpone, TakeBack, TestMessage, Through, VoidTickets};
+use onsale_core::ids::SaleId;
 
 use crate::client::{Client, parameter};
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
-use crate::{Output, api, unchanged};
+use crate::{Output, api, check_in, unchanged};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
@@ -24,7 +22,7 @@ pub enum AfterSaleCommand {
     /// Show the number of check-ins, and conflicts between offline gates.
     CheckIns {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Inspect and redeliver webhooks, emails and SMS messages.
     #[command(subcommand)]
@@ -32,7 +30,7 @@ pub enum AfterSaleCommand {
     /// List unusual orders that have not been reviewed.
     Unusual {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// First mark the entries up to this number as reviewed.
         #[arg(long, value_name = "NUMBER")]
         reviewed: Option<u32>,
@@ -44,7 +42,7 @@ pub enum Policy {
     /// Set the policy from a file. Existing orders keep their purchase terms.
     Set {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Policy file (TOML), such as `config/policies/theatre.toml`.
         #[arg(required_unless_present = "reset")]
         file: Option<PathBuf>,
@@ -55,7 +53,7 @@ pub enum Policy {
     /// Print the current policy.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
 }
 
@@ -64,14 +62,14 @@ pub enum Returns {
     /// Show refund totals and the progress of a cancellation, or one order with its tickets.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID.
         order: Option<String>,
     },
     /// Refund an order's tickets in full, regardless of the policy.
     Refund {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID.
         order: String,
         /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
@@ -84,7 +82,7 @@ pub enum Returns {
     /// Refund any amount of an order. Its tickets stay valid.
     Goodwill {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID.
         order: String,
         /// Amount to refund, such as 12.50.
@@ -99,7 +97,7 @@ pub enum Returns {
     /// Cancel an order's tickets without a refund.
     Void {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID.
         order: String,
         /// Positions of the tickets in the order, such as 1,3. Defaults to all tickets.
@@ -115,7 +113,7 @@ pub enum Returns {
     /// Postpone the event. Buyers are notified and can request a full refund.
     Postpone {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// New start time, such as 2027-06-01T19:30+02:00.
         #[arg(long)]
         to: String,
@@ -126,7 +124,7 @@ pub enum Returns {
     /// Cancel the event and refund every order. This cannot be undone.
     CancelEvent {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The event's name, as confirmation.
         #[arg(long)]
         name: String,
@@ -138,7 +136,7 @@ pub enum Notifications {
     /// Show the delivery progress of each destination, and the undelivered messages.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Send a test email or SMS from the node, and report any error.
     Test {
@@ -161,7 +159,7 @@ pub enum Notifications {
     /// Redeliver notifications with their original IDs.
     Redeliver {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Destination name.
         destination: String,
         /// Redeliver everything after this sequence number. Use 0 to redeliver all notifications.
@@ -192,30 +190,10 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             Output::new(&response, text.into())?
         }
         AfterSaleCommand::CheckIns { event } => {
-            let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
-            report(
-                client.json(&api::GetGateReport { event_id: event })?,
-                "tickets entered inside",
-                &[("areas", "name inside"), conflicts],
-            )
+            let response = client.json(&api::GetGateReport { event_id: event })?;
+            report(response, "tickets entered inside", &[("areas", "name inside"), check_in::CONFLICTS])
         }
-        AfterSaleCommand::Notifications(Notifications::Show { event }) => undelivered::show(client, event)?,
-        AfterSaleCommand::Notifications(Notifications::Resend { messages, to }) => {
-            undelivered::resend(client, messages, to)?
-        }
-        AfterSaleCommand::Notifications(Notifications::Dismiss(messages)) => undelivered::dismiss(client, messages)?,
-        AfterSaleCommand::Notifications(Notifications::Test { to, destination }) => {
-            let sent = client.send(&api::SendTestMessage { body: TestMessage { to: to.clone(), destination } })?;
-            let text = format!(
-                "destination {:?} accepted a test message to {to} from node {}",
-                sent.destination, sent.node_id
-            );
-            Output::new(&sent, text)?
-        }
-        AfterSaleCommand::Notifications(Notifications::Redeliver { event, destination, through }) => {
-            client.execute(&api::RedeliverMessages { event_id: event, destination, body: Through { through } })?;
-            run(client, AfterSaleCommand::Notifications(Notifications::Show { event }))?
-        }
+        AfterSaleCommand::Notifications(verb) => notifications(client, verb)?,
         AfterSaleCommand::Unusual { event, reviewed } => {
             let list = || client.json(&api::ListUnusualOrders { event_id: event });
             let before = reviewed.and_then(|_| list().ok());
@@ -230,9 +208,29 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
     })
 }
 
+fn notifications(client: &Client, verb: Notifications) -> anyhow::Result<Output> {
+    match verb {
+        Notifications::Show { event } => undelivered::show(client, event),
+        Notifications::Resend { messages, to } => undelivered::resend(client, messages, to),
+        Notifications::Dismiss(messages) => undelivered::dismiss(client, messages),
+        Notifications::Test { to, destination } => {
+            let sent = client.send(&api::SendTestMessage { body: TestMessage { to: to.clone(), destination } })?;
+            let text = format!(
+                "destination {:?} accepted a test message to {to} from node {}",
+                sent.destination, sent.node_id
+            );
+            Output::new(&sent, text)
+        }
+        Notifications::Redeliver { event, destination, through } => {
+            client.execute(&api::RedeliverMessages { event_id: event, destination, body: Through { through } })?;
+            undelivered::show(client, event)
+        }
+    }
+}
+
 fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
     // `fate` says whether the event is postponed or cancelled, and `orders_to_go` counts the orders left to refund.
-    let fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
+    let summary_fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
     let response = match verb {
         Returns::Show { event, order: Some(order) } => {
@@ -272,7 +270,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             let postpone = api::PostponeEvent { event_id: event, body: Postpone { starts_at: to, answer_until } };
             let (response, is_same) =
                 unchanged::run_and_compare(client, &api::get_event(event), || client.json(&postpone))?;
-            let mut output = report(response, fields, &[]);
+            let mut output = report(response, summary_fields, &[]);
             output.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
             return Ok(output.unchanged_if(is_same, "the event was already postponed with these times"));
         }
@@ -280,5 +278,5 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             client.json(&api::CancelEvent { event_id: event, body: CancelEvent { name } })?
         }
     };
-    Ok(report(response, fields, &[]))
+    Ok(report(response, summary_fields, &[]))
 }

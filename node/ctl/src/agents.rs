@@ -1,10 +1,12 @@
-//! `onsale ctl agents`: decides who sells an organiser's events.
+//! `onsale ctl agents`: decides who sells an organiser's events. An *agent* is a partner that the organiser invites
+//! to sell, optionally with an allotment of tickets and a commission.
 
 use clap::{Args, Subcommand};
 use onsale_api::agents::{
     AgentPayment, ExcludePartner, InviteAgent, MarkShop, RestrictSellers, SellerScope, SellerTerms,
 };
 use onsale_api::profile::OrganiserQuery;
+use onsale_core::ids::SaleId;
 use serde_json::json;
 
 use crate::client::Client;
@@ -21,7 +23,7 @@ pub struct Owner {
 #[derive(Args, Debug)]
 pub struct Dates {
     /// The event's ID.
-    event: u64,
+    event: SaleId,
     /// Apply to all dates of the event's series, including later ones.
     #[arg(long)]
     series: bool,
@@ -43,7 +45,7 @@ pub enum Verb {
     /// Show who may sell an event, with allotments and commissions.
     Show {
         /// The event's ID.
-        event: u64,
+        event: SaleId,
     },
     /// Let a partner sell an event, and set its allotment and commission. What you omit stays as it is.
     Assign {
@@ -58,7 +60,7 @@ pub enum Verb {
     /// Record that an agent has paid its organiser.
     Paid {
         /// The event's ID.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         payment: AgentPayment,
     },
@@ -137,7 +139,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             return Output::new(&invited, text);
         }
         Verb::Assign { dates, partner, mut terms } => {
-            // A node that has not been upgraded yet keeps them only with these flags.
+            // A node that has not been upgraded yet keeps omitted terms only if these flags are set.
             terms.keep_allotment |= terms.allotment.is_none();
             terms.keep_commission |= terms.percent.is_none() && terms.per_ticket.is_none();
             client.execute(&api::InviteSeller {

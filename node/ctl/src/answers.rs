@@ -2,15 +2,16 @@
 
 use onsale_api::privacy::answers::NewAnswer;
 use onsale_api::requests;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 
 use crate::client::Client;
+use crate::reports::rows;
 use crate::{Output, api};
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Event ID or unique name.
-    event: u64,
+    event: SaleId,
     /// Order ID (a UUID).
     order: String,
     /// ID of the question whose answer to set.
@@ -27,12 +28,13 @@ pub struct Args {
 pub fn run(client: &Client, args: &Args) -> anyhow::Result<Output> {
     let (event_id, order_id) = (args.event, OrderId(requests::id("order", &args.order)?));
     if let Some((question_id, value)) = args.question.clone().zip(args.value.clone()) {
+        // Place 0 means the whole order.
         let answers = vec![NewAnswer { question_id, place: args.place.unwrap_or(0), value }];
         client.execute(&api::CorrectAnswers { event_id, order_id, body: api::ChangeAnswers { answers } })?;
     }
     let found = client.json(&api::GetAnswers { event_id, order_id })?;
     let mut text = String::new();
-    for answer in found["answers"].as_array().into_iter().flatten() {
+    for answer in rows(&found["answers"]) {
         if answer["place"] != 0 {
             text += &format!("ticket {}, ", answer["place"]);
         }

@@ -65,13 +65,18 @@ pub use onsale_api::operations::team::profile::*;
 pub use onsale_api::operations::team::second_factor::*;
 pub use onsale_api::operations::team::session::*;
 pub use onsale_api::operations::team::uploads::*;
+use onsale_core::ids::SaleId;
 
-pub fn get_event(event_id: u64) -> GetEvent {
+pub fn get_event(event_id: SaleId) -> GetEvent {
     GetEvent { event_id, query: Default::default() }
 }
 
 pub fn list_events() -> ListEvents {
     ListEvents { query: Default::default() }
+}
+
+pub fn list_groups() -> ListGroups {
+    ListGroups { query: Default::default() }
 }
 
 /// Returns the request of an operation without its parameters, query and body.

@@ -11,33 +11,34 @@ use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, Result, bail};
 use onsale_api::agents::RestrictSellers;
+use onsale_api::local_time::at_venue;
 use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeEvent, ChangeRules, Note, QueueOptions};
 use onsale_api::responses::{EventEntry, EventList, EventSummary};
-use onsale_api::{local_time, timestamp};
+use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use serde::Serialize;
 
 use self::file::{DesiredEvent, EventFile};
+use self::performance::unix_ms;
 use self::steps::Step;
 use crate::args::Apply;
 use crate::client::Client;
-use crate::{Output, api, errors, events, terminal};
+use crate::{Output, api, errors, events, tables, terminal};
 
 const UP_TO_DATE: &str = "the file has no changes to apply";
 const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
 
 #[derive(Debug, Serialize)]
 struct Report {
-    event_id: Option<u64>,
+    event_id: Option<SaleId>,
     changes: Vec<String>,
     /// Notes about other events with the same name, which are left alone.
     stays: Vec<String>,
     applied: bool,
 }
 
-pub fn run(client: &Client, apply: Apply, as_json: bool) -> Result<Output> {
-    let Apply { file, yes } = apply;
+pub fn run(client: &Client, Apply { file, yes }: Apply, as_json: bool) -> Result<Output> {
     if client.has_idempotency_key() {
         bail!(
             "--idempotency-key covers one change, but this command makes several. Omit it: \
@@ -93,8 +94,7 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> Result<Outpu
     }
     let mut warnings = Vec::new();
     for (index, step) in steps.into_iter().enumerate() {
-        let result = execute(client, desired, report.event_id, step, &mut warnings);
-        let result = result.with_context(|| {
+        let result = execute(client, desired, report.event_id, step, &mut warnings).with_context(|| {
             let (before, change) = (&report.changes[..index], &report.changes[index]);
             match report.event_id {
                 Some(event) if index > 0 => {
@@ -126,27 +126,14 @@ fn confirm(plan: &str) -> Result<bool> {
 /// Finds the event that the file describes. If it must be created, returns `None` and a list of other events with that
 /// name. Fails instead of guessing between several matches, or whether a new name or time means a new event.
 fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, String)> {
-    let get = |event: u64| Ok((Some(client.send(&api::get_event(event))?), String::new()));
+    let get = |event: SaleId| Ok((Some(client.send(&api::get_event(event))?), String::new()));
     if let Some(event) = spec.event {
         return get(event);
     }
     let EventList { events, .. } = client.send(&api::list_events())?;
-    let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
-    let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
-    let matching =
-        named.iter().filter(|event| spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at));
-    let matching: Vec<&EventEntry> = matching.copied().collect();
-    let list = |events: &[&EventEntry]| {
-        let items = events.iter().map(|event| match &event.starts_at {
-            Some(starts_at) => format!(
-                "event {} at {}",
-                event.event_id,
-                local_time::at_venue(event.starts_at_local.as_ref().unwrap_or(starts_at))
-            ),
-            None => format!("event {} without a start time", event.event_id),
-        });
-        items.collect::<Vec<_>>().join(", ")
-    };
+    let named: Vec<&EventEntry> = events.iter().filter(|event| event.name.trim() == spec.name.trim()).collect();
+    let mut matching = named.clone();
+    matching.retain(|event| spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at));
     let name = &spec.name;
     if matching.is_empty()
         && !spec.another
@@ -157,24 +144,31 @@ fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, Stri
             "{name:?} may be a new name for {:?}, which is {}. To rename that event, set `event = {}` in the file. To \
              create a second one, set `another = true`",
             event.name,
-            list(&[event]),
+            describe_starts(&[event]),
             event.event_id
         );
     }
     match matching[..] {
         [event] => get(event.event_id),
-        [] if named.is_empty() || spec.another => Ok((None, list(&named))),
+        [] if named.is_empty() || spec.another => Ok((None, describe_starts(&named))),
         [] => bail!(
             "{name:?} already exists with another start time: {}. To reschedule it, set \
              `event = ID` in the file. To add a performance, set `another = true`",
-            list(&named)
+            describe_starts(&named)
         ),
-        _ => bail!("several events are named {name:?}: {}. Choose one with `event = ID` in the file", list(&matching)),
+        _ => bail!(
+            "several events are named {name:?}: {}. Choose one with `event = ID` in the file",
+            describe_starts(&matching)
+        ),
     }
 }
 
-fn unix_ms(text: &Option<String>) -> Option<i64> {
-    timestamp::parse(text.as_deref()?)
+fn describe_starts(events: &[&EventEntry]) -> String {
+    let items = events.iter().map(|event| match &event.starts_at {
+        Some(utc) => format!("event {} at {}", event.event_id, at_venue(event.starts_at_local.as_ref().unwrap_or(utc))),
+        None => format!("event {} without a start time", event.event_id),
+    });
+    tables::joined(items, ", ")
 }
 
 /// Returns whether a file with another name may describe this event, whose seats would then be on sale twice.
@@ -198,10 +192,10 @@ fn may_be_renamed(spec: &EventFile, event: &EventEntry) -> bool {
 fn execute(
     client: &Client,
     desired: &DesiredEvent,
-    event: Option<u64>,
+    event: Option<SaleId>,
     step: Step,
     warnings: &mut Vec<Message>,
-) -> Result<u64> {
+) -> Result<SaleId> {
     let spec = &desired.spec;
     // Without an ID, this is the first step, which creates the event. Its opening is scheduled by a later step.
     let Some(event_id) = event else {

@@ -11,12 +11,12 @@ mod waiting_room;
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
+use onsale_core::ids::SaleId;
 
 pub use self::access::{Keys, Partners};
-pub use self::events::Relocate;
-pub use self::events::Revise;
-pub use self::events::Sections;
-pub use self::events::{Apply, Change, Create, EditListing, Events, RuleChanges, Seats, SetRules};
+pub use self::events::{
+    Apply, Change, Create, EditListing, Events, Relocate, Revise, RuleChanges, Seats, Sections, SetRules,
+};
 pub use self::nodes::{Groups, Nodes, Upgrade};
 pub use self::orders::{Holds, OrderOrHold, Orders, Payments, Search, Tickets};
 pub use self::plans::Plan;
@@ -29,13 +29,7 @@ const GLOBAL: &str = "Global options";
 #[derive(ClapArgs, Debug)]
 pub struct Args {
     /// URL of any node's HTTP API.
-    #[arg(
-        long,
-        global = true,
-        help_heading = GLOBAL,
-        env = "ONSALE_URL",
-        default_value = "http://127.0.0.1:7200"
-    )]
+    #[arg(long, global = true, help_heading = GLOBAL, env = "ONSALE_URL", default_value = "http://127.0.0.1:7200")]
     pub url: String,
     /// API key.
     #[arg(
@@ -49,22 +43,10 @@ pub struct Args {
     )]
     pub key: String,
     /// CA certificate (PEM) used to verify the node. Defaults to the system trust store.
-    #[arg(
-        long,
-        env = "ONSALE_CA_CERT",
-        global = true,
-        help_heading = GLOBAL,
-        value_name = "FILE"
-    )]
+    #[arg(long, env = "ONSALE_CA_CERT", global = true, help_heading = GLOBAL, value_name = "FILE")]
     pub ca_cert: Option<PathBuf>,
     /// Authenticate with a client certificate: the directory created by `onsale certs caller`.
-    #[arg(
-        long,
-        global = true,
-        help_heading = GLOBAL,
-        env = "ONSALE_CERTIFICATE",
-        value_name = "DIR"
-    )]
+    #[arg(long, global = true, help_heading = GLOBAL, env = "ONSALE_CERTIFICATE", value_name = "DIR")]
     pub certificate: Option<PathBuf>,
     /// Print JSON instead of tables.
     #[arg(long, global = true, help_heading = GLOBAL)]
@@ -238,6 +220,6 @@ pub enum Noun {
     Observe {
         /// Event ID or unique name.
         #[arg(value_name = "EVENT")]
-        sale: u64,
+        sale: SaleId,
     },
 }

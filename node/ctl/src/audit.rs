@@ -17,7 +17,7 @@ use crate::client::Client;
 use crate::{Output, api, tables};
 
 const ATTEMPTS: u32 = 40;
-const PAUSE: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Subcommand, Debug)]
 pub enum Audit {
@@ -70,7 +70,7 @@ fn page(client: &Client, path: &str) -> Result<Vec<u8>> {
     for _ in 1..ATTEMPTS {
         match client.get_bytes(path) {
             Err(error) if error.downcast_ref().is_some_and(Problem::is_transient) => {
-                std::thread::sleep(PAUSE);
+                std::thread::sleep(RETRY_INTERVAL);
             }
             result => return result,
         }
@@ -80,8 +80,7 @@ fn page(client: &Client, path: &str) -> Result<Vec<u8>> {
 
 /// Writes a new file, and removes it on failure. An older checkpoint or export is evidence, so it is never replaced.
 fn write_new<T>(file: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> Result<T>) -> Result<T> {
-    let handle = File::create_new(file);
-    let handle = handle.with_context(|| format!("cannot create {}", file.display()))?;
+    let handle = File::create_new(file).with_context(|| format!("cannot create {}", file.display()))?;
     let mut out = BufWriter::new(handle);
     let result = fill(&mut out).and_then(|value| {
         out.into_inner()?.sync_all()?;
@@ -118,15 +117,12 @@ fn cells(line: &Line) -> [String; 4] {
         ];
     }
     let posting = line.money.clone().unwrap_or_default();
-    let legs = posting.legs.iter();
-    let legs = legs.map(|it| {
-        let amount = ledger::format_amount(it.amount, &it.currency);
-        format!("{} {amount}", it.account)
-    });
+    let legs =
+        posting.legs.iter().map(|leg| format!("{} {}", leg.account, ledger::format_amount(leg.amount, &leg.currency)));
     [
         String::new(),
         format!("money: {}", posting.cause),
         posting.order_id.clone().unwrap_or_default(),
-        legs.collect::<Vec<_>>().join(", "),
+        tables::joined(legs, ", "),
     ]
 }

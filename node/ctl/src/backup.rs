@@ -80,10 +80,9 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(report(status, fields, &[]))
 }
 
-/// Creates the file first, because the request ends the reminders.
+/// Creates the file before sending the request, because the request ends the reminders to save one.
 fn save_recovery_file(client: &Client, path: &Path) -> anyhow::Result<()> {
-    let mut options = std::fs::OpenOptions::new();
-    let file = options.write(true).create_new(true).mode(0o600).open(path);
+    let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path);
     let mut file = file.with_context(|| format!("cannot create {}", path.display()))?;
     let content = client.json(&api::CreateRecoveryFile {});
     if content.is_err() {

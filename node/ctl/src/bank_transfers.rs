@@ -1,10 +1,12 @@
-//! `onsale ctl bank-transfers …`: awaited transfers, the statements that pay them, and the bank book.
+//! `onsale ctl bank-transfers …`: matches bank statements with orders that await a transfer. An organiser's *bank book*
+//! stores the lines (*bookings*) of its statements.
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use clap::{Args, Subcommand};
+use onsale_core::ids::SaleId;
 use onsale_statements::statement::Reading;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
@@ -21,7 +23,7 @@ pub enum BankTransfers {
     /// List awaited transfers by deadline.
     List {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// An order ID, a part of a reference, or the buyer's name or email address. Finds transfers in every state.
         #[arg(long)]
         search: Option<String>,
@@ -53,7 +55,7 @@ pub enum BankTransfers {
     /// Record money that has arrived for one order.
     Record {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The transfer's reference, or the order ID.
         reference: String,
         /// A decimal amount, such as 12.50. Defaults to what is still to be paid.
@@ -101,7 +103,7 @@ pub struct Decide {
     action: Action,
     /// The event of --order: its ID or unique name.
     #[arg(long, requires = "order")]
-    event: Option<u64>,
+    event: Option<SaleId>,
     /// A transfer's reference, or its order ID. Defaults to the suggested order.
     #[arg(long, requires = "event")]
     order: Option<String>,
@@ -173,17 +175,14 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> Result<Output
             Ok(report(response, "organiser open next_page", &[("bookings", columns)]))
         }
         BankTransfers::Decide(args) => {
-            let named = args.event.zip(args.order);
-            let found = named.map(|(event, order)| find(client, event, &order, args.amount));
-            let (order, amount) = found.transpose()?.unzip();
+            let (mut order_id, mut amount) = (None, None);
+            if let Some((event, reference)) = args.event.zip(args.order) {
+                let (id, minor_units) = find(client, event, &reference, args.amount)?;
+                (order_id, amount) = (Some(id), minor_units);
+            }
             let action = serde_json::from_value(json!(args.action))?;
-            let body = api::BookingDecision {
-                action,
-                organiser: args.organiser,
-                event_id: args.event,
-                order_id: order,
-                amount: amount.flatten(),
-            };
+            let body =
+                api::BookingDecision { action, organiser: args.organiser, event_id: args.event, order_id, amount };
             let decision = api::DecideBankBooking { booking_id: parameter("booking_id", &args.booking_id)?, body };
             Ok(report(client.json(&decision)?, "booked_on amount unassigned state", &[]))
         }
@@ -201,7 +200,7 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> Result<Output
 }
 
 /// Returns the order ID of a transfer, and a decimal amount in the minor units of its currency.
-fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) -> Result<(String, Option<i64>)> {
+fn find(client: &Client, event: SaleId, reference: &str, amount: Option<String>) -> Result<(String, Option<i64>)> {
     let response = list(client, event, Some(reference))?;
     let transfer = &response["transfers"][0];
     let text = |field: &str| transfer[field].as_str().unwrap_or_default();
@@ -215,7 +214,7 @@ fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) ->
     Ok((text("order_id").into(), amount))
 }
 
-fn list(client: &Client, event: u64, search: Option<&str>) -> Result<Value> {
+fn list(client: &Client, event: SaleId, search: Option<&str>) -> Result<Value> {
     client.json(&api::ListBankTransfers {
         event_id: event,
         query: api::BankTransferSearch { search: search.map(str::to_owned) },
@@ -225,7 +224,8 @@ fn list(client: &Client, event: u64, search: Option<&str>) -> Result<Value> {
 /// Sends the whole statement to each event, and merges their results. A line is unmatched only if no event matched it.
 fn import(client: &Client, args: &Import, as_json: bool) -> Result<Output> {
     let file = files::read_bytes(&args.statement.file, FILE_BYTES_MAX)?;
-    let mut upload = api::UploadEventStatement { event_id: 0, query: args.statement.options(None)?, file: file.into() };
+    let mut upload =
+        api::UploadEventStatement { event_id: SaleId(0), query: args.statement.options(None)?, file: file.into() };
     let mut summary = json!({});
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
     for event in event_ids(client, &args.events, TestEvents::Included)? {
@@ -238,7 +238,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> Result<Output> {
             }
         };
         let results: Vec<Value> = serde_json::from_value(response["lines"].take())?;
-        // An event that has orders in the file assumes the right currency.
+        // Prefer the summary of an event with orders in the file, because it has read the right currency.
         if summary["notes"].is_null() || results.iter().any(|it| !it["order_id"].is_null()) {
             for field in ["skipped", "balances", "notes", "other_debits"] {
                 summary[field] = response[field].take();
@@ -247,15 +247,12 @@ fn import(client: &Client, args: &Import, as_json: bool) -> Result<Output> {
         let (unmatched_here, matches): (Vec<_>, Vec<_>) =
             results.into_iter().partition(|it| it["order_id"].is_null() && it["outcome"] != "ambiguous");
         lines.extend(matches.into_iter().map(|mut line| {
-            line["event_id"] = event.into();
+            line["event_id"] = event.0.into();
             line
         }));
         // An event in another currency may be unable to read the amounts, so keep the unmatched lines of the event with
         // the fewest unreadable ones.
-        let unreadable = |lines: &Vec<Value>| {
-            let is_unreadable = |line: &&Value| line["outcome"] == "unreadable";
-            lines.iter().filter(is_unreadable).count()
-        };
+        let unreadable = |lines: &Vec<Value>| lines.iter().filter(|line| line["outcome"] == "unreadable").count();
         unmatched = unmatched.into_iter().chain([unmatched_here]).min_by_key(unreadable);
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use onsale_api::responses::EventEntry;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use serde::Deserialize;
 
 use crate::api;
@@ -11,11 +12,11 @@ use crate::client::Client;
 
 /// The catalogue's events by ID.
 #[derive(Default)]
-pub struct Catalogue(pub BTreeMap<u64, CatalogueEntry>);
+pub struct Catalogue(pub BTreeMap<SaleId, CatalogueEntry>);
 
 #[derive(Default, Deserialize)]
 pub struct CatalogueEntry {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
@@ -36,7 +37,8 @@ struct Page {
 impl Catalogue {
     /// Reads as much as it can: a list must also work during an outage, and with a node that has no catalogue.
     pub fn read(client: &Client) -> Catalogue {
-        let (mut events, mut next) = (BTreeMap::new(), Some(String::new()));
+        let mut events = BTreeMap::new();
+        let mut next = Some(String::new());
         while let Some(token) = next {
             let search =
                 api::request::<api::SearchCatalogue>().with_query(&[("page_size", "1000"), ("page", token.as_str())]);
@@ -53,7 +55,7 @@ impl Catalogue {
         if is_needed { Catalogue::read(client) } else { Catalogue::default() }
     }
 
-    pub fn phase(&self, event: u64) -> &str {
+    pub fn phase(&self, event: SaleId) -> &str {
         self.0.get(&event).map_or("unknown", |it| it.phase.as_str())
     }
 
@@ -73,13 +75,13 @@ impl Catalogue {
     }
 
     /// Returns a timestamp in the time zone of an event.
-    pub(crate) fn local_time(&self, event: u64, at: &str) -> String {
+    pub(crate) fn local_time(&self, event: SaleId, at: &str) -> String {
         let zone = self.0.get(&event).map(|it| it.time_zone.as_str());
         crate::venue_time::in_zone(at, zone.unwrap_or_default())
     }
 
     /// Returns the name with the start time, which tells performances apart.
-    pub fn title(&self, event: u64) -> String {
+    pub fn title(&self, event: SaleId) -> String {
         let Some(listed) = self.0.get(&event) else {
             return String::new();
         };

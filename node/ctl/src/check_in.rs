@@ -19,6 +19,7 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_auth::secret::random;
 use onsale_auth::trust::Trust;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_tickets::Verdict;
 use onsale_units::lock;
@@ -33,6 +34,8 @@ use crate::{api, event_names, files};
 const TIMEOUT: Duration = Duration::from_millis(1_500);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 const RENEW_INTERVAL: Duration = Duration::from_secs(120);
+/// The list and columns that show conflicts between offline gates.
+pub(crate) const CONFLICTS: (&str, &str) = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
@@ -79,9 +82,9 @@ const DOCUMENT_BYTES_MAX: usize = 24;
 const DOCUMENT_MARK: char = '+';
 
 struct Gate {
-    event_id: u64,
+    event_id: SaleId,
     nodes: Vec<Client>,
-    /// Encrypts the stored bundle, which it could download anyway.
+    /// Also encrypts the stored bundle, because anyone with this key could download the bundle anyway.
     api_key: String,
     state: Mutex<State>,
     /// When the bundle was last downloaded. The lock also prevents concurrent syncs.
@@ -91,17 +94,12 @@ struct Gate {
 pub fn run(args: Args) -> Result<()> {
     // Build a dummy request to validate the options before anything else.
     args.request("")?;
-    let trust = Trust {
-        ca_cert: args.ca_cert.as_deref(),
-        // No client certificate.
-        shows: None,
-    };
+    let trust = Trust { ca_cert: args.ca_cert.as_deref(), ..Trust::default() };
     let nodes = args.url.iter().map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
     let encoded_name = percent_encode(&args.name);
-    let default_dir = || format!("gate-{event}-{encoded_name}").into();
-    let dir = args.data_dir.clone().unwrap_or_else(default_dir);
+    let dir = args.data_dir.clone().unwrap_or_else(|| format!("gate-{event}-{encoded_name}").into());
     let gate = Arc::new(Gate {
         event_id: event,
         nodes,
@@ -130,11 +128,15 @@ pub fn run(args: Args) -> Result<()> {
             let _ = background.sync();
         }
     });
+    read_scans(&args, &gate)
+}
+
+/// Decides each line of the standard input, and prints the verdict.
+fn read_scans(args: &Args, gate: &Gate) -> Result<()> {
     // The scan whose visitor was asked for a document.
     let mut awaiting_document: Option<Redeem> = None;
     while let Some(line) = files::read_line(&mut std::io::stdin().lock())? {
-        let parts = line.split('\r');
-        for text in parts.map(str::trim).filter(|text| !text.is_empty()) {
+        for text in line.split('\r').map(str::trim).filter(|text| !text.is_empty()) {
             // A document number repeats the waiting scan with that number. Any other line drops the waiting scan and
             // starts a new one.
             let request = match awaiting_document.take().zip(args.document(text)) {
@@ -162,7 +164,7 @@ pub fn run(args: Args) -> Result<()> {
 
 /// Refuses entry if the node lacks the master key to decrypt the holder's data. Falling back on the offline bundle
 /// would accept any document.
-fn refusal_for_key(error: &anyhow::Error) -> Option<Verdict> {
+fn refusal_without_master_key(error: &anyhow::Error) -> Option<Verdict> {
     let problem = error.downcast_ref::<Problem>()?;
     let reasons = [Rejection::NoMasterKey, Rejection::OtherMasterKey].map(|it| Problem::rejected(it).reason);
     reasons.contains(&problem.reason).then(|| Verdict {
@@ -174,14 +176,14 @@ fn refusal_for_key(error: &anyhow::Error) -> Option<Verdict> {
 
 impl Args {
     /// Returns the event's ID. The ID of a name is saved, so that the same command also starts the gate offline.
-    fn event_id(&self, nodes: &[Client]) -> Result<u64> {
+    fn event_id(&self, nodes: &[Client]) -> Result<SaleId> {
         if let Some(id) = event_names::id(&self.event)? {
             return Ok(id);
         }
         let directory = self.data_dir.clone().unwrap_or_else(|| ".".into());
         let gate = percent_encode(&self.name);
         let file = directory.join(format!("gate-{gate}.events.json"));
-        let mut saved: BTreeMap<String, u64> = files::read_json(&file).unwrap_or_default();
+        let mut saved: BTreeMap<String, SaleId> = files::read_json(&file).unwrap_or_default();
         let name = event_names::folded(&self.event);
         let mut failure = anyhow::anyhow!("--url names no node");
         for node in nodes {
@@ -273,7 +275,7 @@ impl Gate {
                     state.record(request, &decision)?;
                     return Ok(decision);
                 }
-                Err(error) => match refusal_for_key(&error) {
+                Err(error) => match refusal_without_master_key(&error) {
                     Some(verdict) => return Ok(Decision { verdict, is_offline: false }),
                     None => eprintln!("offline, using the offline bundle: {error:#}"),
                 },
@@ -323,8 +325,7 @@ impl Gate {
                 eprintln!("{} uploaded scans are for tickets that this event does not have", response["unknown"]);
             }
             if response["conflicts"].get(0).is_some() {
-                let columns = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
-                let table = crate::reports::report(response, "", &[columns]).table;
+                let table = crate::reports::report(response, "", &[CONFLICTS]).table;
                 eprintln!("conflicts:\n{table}");
             }
             // Scans may have been added during the upload. Check and go online under one lock, so that none is left

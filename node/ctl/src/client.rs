@@ -54,7 +54,7 @@ impl Client {
             agent,
             url: url.to_owned(),
             key: key.to_owned(),
-            has_certificate: is_https && trust.shows.is_some(),
+            has_certificate: is_https && trust.client_dir.is_some(),
             idempotency_key: idempotency_key.map(str::to_owned),
             waits_for_leader: false,
         })
@@ -104,7 +104,6 @@ impl Client {
         self.idempotency_key.is_some()
     }
 
-    /// Sends an operation, and returns its response.
     pub fn send<O: ClientOperation<Response: DeserializeOwned>>(&self, operation: &O) -> Result<O::Response> {
         self.send_as(operation)
     }

@@ -80,7 +80,8 @@ impl Customer {
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
-    let shown = match verb {
+    // The verbs that do not return early end by showing the customer.
+    let customer = match verb {
         Verb::List { search, organiser, tag, page } => {
             let query = CustomerQuery { q: search.unwrap_or_default(), organiser, tag, page, ..Default::default() };
             let list = client.json(&api::SearchCustomers { query })?;
@@ -115,11 +116,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             return Ok(report(details["marketing"].take(), "", &[("tags", "name by_staff by_rule")]));
         }
         Verb::Unsubscribe(customer) => {
-            return Ok(report(
-                client.json(&api::UnsubscribeCustomer { customer_id: customer.id()? })?,
-                "log_index",
-                &[],
-            ));
+            let applied = client.json(&api::UnsubscribeCustomer { customer_id: customer.id()? })?;
+            return Ok(report(applied, "log_index", &[]));
         }
         Verb::Separate(customer) => {
             client.execute(&api::SeparateCustomer { customer_id: customer.id()? })?;
@@ -128,5 +126,5 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     };
     let lines = "customer_id organiser name email phone merged has_more is_complete";
     let columns = "at kind event_id event order_id tickets total currency";
-    Ok(report(client.json(&api::GetCustomer { customer_id: shown.id()? })?, lines, &[("history", columns)]))
+    Ok(report(client.json(&api::GetCustomer { customer_id: customer.id()? })?, lines, &[("history", columns)]))
 }

@@ -3,6 +3,7 @@
 
 use anyhow::anyhow;
 use onsale_api::problem::Problem;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{api, events};
@@ -40,7 +41,7 @@ pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
 }
 
 /// Explains why the state of a sale rules out `verb`. Returns any other error as it is.
-pub(crate) fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow::Error) -> anyhow::Error {
+pub(crate) fn wrong_state(client: &Client, event: SaleId, verb: &str, error: anyhow::Error) -> anyhow::Error {
     // A refusal by a waiting room has `opens_at`, and its own advice.
     let phase = error
         .downcast_ref::<Problem>()
@@ -55,7 +56,7 @@ pub(crate) fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow
 }
 
 /// Names the state of a sale and the command that applies in it.
-pub(crate) fn state_advice(client: &Client, event: u64, phase: &str) -> String {
+pub(crate) fn state_advice(client: &Client, event: SaleId, phase: &str) -> String {
     // A refusal names the stored phase, which stays open after the sales window.
     let has_closed = || {
         let summary = client.send(&api::get_event(event));

@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail};
 use clap::Command;
 use onsale_api::responses::EventEntry;
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use onsale_units::text::{Search, same_in_order};
 use unicode_normalization::UnicodeNormalization as _;
@@ -22,10 +23,10 @@ const LISTED_MAX: usize = 12;
 
 /// The events on a command line as they were typed, each with its ID once that is known.
 #[derive(Clone, Debug, Default)]
-pub struct EventNames(Arc<Mutex<BTreeMap<String, u64>>>);
+pub struct EventNames(Arc<Mutex<BTreeMap<String, SaleId>>>);
 
 impl EventNames {
-    /// Makes the `EVENT` arguments of a command and its subcommands accept names. Their type must be `u64`.
+    /// Makes the `EVENT` arguments of a command and its subcommands accept names. Their type must be `SaleId`.
     pub fn accept(&self, command: Command) -> Command {
         let command = command.mut_args(|arg| {
             if !matches!(arg.get_value_names(), Some([name]) if name.as_str() == "EVENT") {
@@ -51,28 +52,28 @@ impl EventNames {
     }
 
     /// Returns the event's ID if the command line has exactly one.
-    pub(crate) fn only_event(&self) -> Option<u64> {
+    pub(crate) fn only_event(&self) -> Option<SaleId> {
         let ids = self.ids();
         ids.values().next().copied().filter(|_| ids.len() == 1)
     }
 
     /// Records an argument and returns its ID. In the first pass, a name yields the placeholder 0.
-    fn parse(&self, text: &str) -> Result<u64, String> {
-        let id = id(text).map_err(|error| error.to_string())?.unwrap_or(0);
+    fn parse(&self, text: &str) -> Result<SaleId, String> {
+        let id = id(text).map_err(|error| error.to_string())?.unwrap_or_default();
         Ok(*self.ids().entry(text.to_owned()).or_insert(id))
     }
 
-    fn ids(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
+    fn ids(&self) -> MutexGuard<'_, BTreeMap<String, SaleId>> {
         lock(&self.0)
     }
 }
 
 /// Reads an ID, or returns `None` for a name. Digits are never a name, so a new event cannot redirect a script.
-pub fn id(text: &str) -> Result<Option<u64>> {
-    let id: Option<u64> = text.trim().parse().ok();
-    let is_name = text.trim().bytes().any(|byte| !byte.is_ascii_digit());
-    ensure!(id.is_some() || is_name, "{text:?} is not a valid event ID or name");
-    Ok(id.filter(|_| !is_name))
+pub fn id(text: &str) -> Result<Option<SaleId>> {
+    if text.trim().bytes().any(|byte| !byte.is_ascii_digit()) {
+        return Ok(None);
+    }
+    text.trim().parse().map(Some).map_err(|_| anyhow!("{text:?} is not a valid event ID or name"))
 }
 
 /// Returns a name without differences of case, spacing and Unicode composition. Gates save event IDs under it.
@@ -85,13 +86,11 @@ pub fn folded(name: &str) -> String {
 
 /// Lists the events that the caller may see, in order to find `name`.
 pub fn list(client: &Client, name: &str) -> Result<Vec<EventEntry>> {
-    let list = client.send(&api::list_events());
-    let list = list.with_context(|| format!("cannot look up the event {name:?}"))?;
-    Ok(list.events)
+    Ok(client.send(&api::list_events()).with_context(|| format!("cannot look up the event {name:?}"))?.events)
 }
 
 /// Returns the ID for an ID or a whole name. Part of a name is only suggested, because some commands cannot be undone.
-pub fn find(events: &[EventEntry], text: &str) -> Result<u64> {
+pub fn find(events: &[EventEntry], text: &str) -> Result<SaleId> {
     if let Some(id) = id(text)? {
         return Ok(id);
     }
@@ -99,9 +98,7 @@ pub fn find(events: &[EventEntry], text: &str) -> Result<u64> {
     let similar = Vec::from_iter(events.iter().filter(|it| words.matches([it.name.as_str()])));
     match matching.len() {
         1 => Ok(matching[0].event_id),
-        0 if similar.is_empty() => {
-            bail!("no event is named {text:?}. List events with `onsale ctl events list`")
-        }
+        0 if similar.is_empty() => bail!("no event is named {text:?}. List events with `onsale ctl events list`"),
         0 => bail!("no event is named {text:?}. Similar names: {}", describe(similar)),
         count => {
             bail!("{count} events are named {text:?}. Add the date to the name, or use an ID: {}", describe(matching))
@@ -110,9 +107,9 @@ pub fn find(events: &[EventEntry], text: &str) -> Result<u64> {
 }
 
 /// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
-pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> Result<u64> {
+pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> Result<SaleId> {
     let mut matching = named(events, text);
-    matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
+    matching.sort_by_key(|event| (event.series_id != Some(event.event_id.0), start_ms(event)));
     let is_one_series = matching.iter().all(|event| {
         event.series_id.is_some() && event.series_id == matching[0].series_id && same_in_order(&event.name, text)
     });
@@ -130,8 +127,7 @@ fn named<'a>(events: &'a [EventEntry], text: &str) -> Vec<&'a EventEntry> {
         let spaced = start.replace('T', " ");
         // The accepted forms are `2027-06-01`, `2027-06-01T19:30` and `2027-06-01 19:30`.
         let dates = [start.get(..10), start.get(..16), spaced.get(..16)];
-        let dates = dates.into_iter().flatten();
-        let mut names = dates.filter_map(|date| text.trim().strip_suffix(date));
+        let mut names = dates.into_iter().flatten().filter_map(|date| text.trim().strip_suffix(date));
         names.any(|name| same_in_order(&event.name, name.trim_end_matches([' ', ','])))
     };
     // Try the strictest comparison first, so that a loosely equal name cannot make an exact one ambiguous.

@@ -8,6 +8,7 @@ use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeRules, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
 use onsale_api::responses::{Applied, EventSummary, Moved};
 use onsale_api::section_status::NewSectionStatus;
+use onsale_core::ids::SaleId;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -75,8 +76,8 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> Result<Output> {
         }
         Events::Move { event, to } => {
             let moved = client.send(&api::MoveEvent { event_id: event, body: MoveEvent { group: to } })?;
-            let stayed = moved.from_group == moved.to_group;
-            Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
+            let is_same_group = moved.from_group == moved.to_group;
+            Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(is_same_group, "no move was needed"))
         }
         Events::Seats { event } => Output::rendered(
             &client.send(&api::GetLayout { event_id: event, query: Default::default() })?,
@@ -120,7 +121,6 @@ fn moved_text(moved: &Moved) -> String {
     }
 }
 
-/// An event to be created.
 #[derive(Serialize)]
 pub(crate) struct NewEvent<'a> {
     pub name: &'a str,
@@ -147,7 +147,6 @@ struct Body<'a> {
     plan: &'a RawValue,
 }
 
-/// Creates an event from a plan's file.
 pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
@@ -195,7 +194,7 @@ pub(super) fn merge_rules(rules: &Rules, changes: RuleChanges) -> Rules {
 }
 
 /// Asks the sale, and falls back on the catalogue, which lags but is readable by more roles.
-pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
+pub(crate) fn is_cancelled(client: &Client, event: SaleId) -> bool {
     match client.json(&api::GetReturns { event_id: event }) {
         Ok(returns) => returns["fate"] == "cancelled",
         Err(_) => Catalogue::read(client).phase(event) == "cancelled",
@@ -204,7 +203,7 @@ pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
 
 fn change_phase(
     client: &Client,
-    event: u64,
+    event: SaleId,
     verb: &str,
     change: &impl ClientOperation<Response = Applied>,
     outcome: &str,
@@ -234,14 +233,16 @@ fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     list
 }
 
-fn block(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
+fn block(client: &Client, event_id: SaleId, body: SeatList) -> Result<Output> {
     let blocked = || client.json(&api::ListBlockedSeats { event_id }).ok();
     let purpose = body.purpose.clone();
     let before = purpose.as_ref().and_then(|_| blocked());
     let applied = client.send(&api::BlockSeats { event_id, body })?;
     let mut output = Output::applied(&applied, "blocked")?;
     // Even if no seat changed state, the reason of seats that were already blocked may have changed.
-    if let (Some(purpose), 0) = (purpose, applied.seats) {
+    if let Some(purpose) = purpose
+        && applied.seats == 0
+    {
         output.table = format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
         let is_same = before.is_some() && before == blocked();
         output = output.unchanged_if(is_same, &format!("the seats are already blocked for {purpose:?}"));
@@ -249,7 +250,7 @@ fn block(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
     Ok(output)
 }
 
-fn unblock(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
+fn unblock(client: &Client, event_id: SaleId, body: SeatList) -> Result<Output> {
     let purpose = body.purpose.clone();
     let applied = client.send(&api::UnblockSeats { event_id, body })?;
     let output = Output::applied(&applied, "unblocked")?;
@@ -259,7 +260,7 @@ fn unblock(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
     })
 }
 
-fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> Result<Output> {
+fn set_rules(client: &Client, event: SaleId, changes: RuleChanges) -> Result<Output> {
     if changes == RuleChanges::default() {
         bail!("nothing was changed: specify at least one rule (see --help)");
     }

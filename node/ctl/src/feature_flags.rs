@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use onsale_api::feature_flags::CohortCounts;
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::ReleaseList;
+use onsale_core::ids::SaleId;
 use serde_json::{Value, json};
 
 use crate::client::Client;
@@ -45,7 +46,7 @@ pub struct Set {
     all_channels: bool,
     /// Restrict the flag to this event (ID or unique name). Can be repeated.
     #[arg(long = "event", value_name = "EVENT")]
-    events: Vec<u64>,
+    events: Vec<SaleId>,
     /// Remove the event restriction.
     #[arg(long, conflicts_with = "events")]
     all_events: bool,
@@ -96,24 +97,24 @@ fn render(list: &ReleaseList) -> anyhow::Result<Output> {
     if list.releases.is_empty() {
         return Output::new(list, "no feature flags".into());
     }
-    let columns = "name state percent value channels events tolerance with without";
-    let mut table = tables::new_table(&columns.split(' ').collect::<Vec<_>>());
+    let mut table =
+        tables::new_table(&["name", "state", "percent", "value", "channels", "events", "tolerance", "with", "without"]);
     let mut rollbacks = String::new();
-    for release in &list.releases {
+    for flag in &list.releases {
         table.add_row([
-            release.name.clone(),
-            release.state.replace("returned", "rolled back"),
-            release.percent.to_string(),
-            release.value.to_string(),
-            join_or_all(&release.channels),
-            join_or_all(&release.event_ids),
-            release.tolerance.to_string(),
-            call_counts(release.on),
-            call_counts(release.off),
+            flag.name.clone(),
+            flag.state.replace("returned", "rolled back"),
+            flag.percent.to_string(),
+            flag.value.to_string(),
+            join_or_all(&flag.channels),
+            join_or_all(&flag.event_ids),
+            flag.tolerance.to_string(),
+            call_counts(flag.on),
+            call_counts(flag.off),
         ]);
         // `returned` is the API's word for an automatic rollback.
-        if let Some(reason) = &release.returned {
-            rollbacks += &format!("\n{} was rolled back: {reason}", release.name);
+        if let Some(reason) = &flag.returned {
+            rollbacks += &format!("\n{} was rolled back: {reason}", flag.name);
         }
     }
     Output::new(list, table.trim_fmt() + &rollbacks)

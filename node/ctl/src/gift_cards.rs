@@ -3,6 +3,7 @@
 use clap::{Args, Subcommand};
 use onsale_api::gift_cards::{ChangeGiftCard, GiftCardQuery};
 use onsale_api::requests::VoucherCode;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::reports::report;
@@ -58,12 +59,12 @@ pub enum Verb {
     /// Make each ticket of an undated event a gift card.
     Sell {
         /// The event's ID.
-        event_id: u64,
+        event_id: SaleId,
     },
     /// Turn an event's vouchers into gift cards with the same codes.
     Convert {
         /// The event's ID.
-        event_id: u64,
+        event_id: SaleId,
     },
 }
 

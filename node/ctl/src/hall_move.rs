@@ -1,4 +1,5 @@
-//! `onsale ctl events relocate`: moves an event and its buyers to another hall.
+//! `onsale ctl events relocate`: moves an event and its buyers to another hall. A *party* is an order or a hold
+//! that needs new seats. Without `--confirm`, the node only proposes them.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -20,6 +21,8 @@ struct Proposal {
 
 pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output> {
     let mut request = MoveToHall {
+        plan: args.plan.as_deref().map(plans::read_json).transpose()?,
+        hall_id: args.hall.map(|hall| crate::revision::hall_id(client, &hall)).transpose()?,
         venue: args.venue,
         address: args.address.unwrap_or_default(),
         refund_until: args.refund_until,
@@ -31,13 +34,6 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
         preview: args.confirm.is_none(),
         ..MoveToHall::default()
     };
-    if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&plans::read(&file)?);
-        request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
-    }
-    if let Some(hall) = args.hall {
-        request.hall_id = Some(crate::revision::hall_id(client, &hall)?);
-    }
     if let Some(file) = args.assign {
         let text = files::read_text(&file, files::SAVED_BYTES_MAX)?;
         let saved: Proposal = serde_json::from_str(&text)
@@ -66,14 +62,13 @@ fn describe(proposal: &HallMove) -> anyhow::Result<String> {
                 party.is_split.then_some("split"),
                 party.obstacle.map(|it| it.explanation()),
             ];
-            let (to, note) =
-                (ticket.to_name.clone().unwrap_or_default(), Vec::from_iter(notes.into_iter().flatten()).join(", "));
-            table.add_row(vec![name.clone(), ticket.from_name.clone(), to, note]);
+            let note = tables::joined(notes.into_iter().flatten(), ", ");
+            table.add_row([name.clone(), ticket.from_name.clone(), ticket.to_name.clone().unwrap_or_default(), note]);
         }
     }
     let mut text = format!("{table}\n");
-    for (new, own) in proposal.categories.iter().filter(|(new, own)| new != own) {
-        writeln!(text, "the new category {new} is sold as {own}")?;
+    for (new, current) in proposal.categories.iter().filter(|(new, current)| new != current) {
+        writeln!(text, "the new category {new} is sold as {current}")?;
     }
     if proposal.house_seats_lost > 0 {
         writeln!(text, "the new hall has no house seats. Block some in it, or add --without-house-seats")?;

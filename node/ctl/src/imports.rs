@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use onsale_core::ids::SaleId;
 
 use crate::client::{Client, parameter};
 use crate::mapping::MapArgs;
@@ -19,14 +20,14 @@ pub enum Verb {
     /// List an event's imports, newest first.
     List {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Undo an import in all of its events, unless one of its tickets or vouchers is used.
     ///
     /// Dates that it changed on older membership cards stay. Import the earlier dates to restore them.
     Undo {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The import's ID, from `imports list`.
         import_id: String,
     },
@@ -35,7 +36,7 @@ pub enum Verb {
 #[derive(Args, Debug)]
 pub struct Add {
     /// Event ID or unique name.
-    event: u64,
+    event: SaleId,
     /// What the file holds: guests, house-seats, promo-codes, orders, season-tickets or vouchers.
     kind: String,
     /// A CSV file or a workbook.
@@ -74,9 +75,9 @@ fn add(client: &Client, args: &Add) -> anyhow::Result<Output> {
     let bytes = std::fs::read(&args.file).with_context(|| format!("cannot read {}", args.file.display()))?;
     let request = if args.dry_run { api::request::<api::CheckImport>() } else { api::request::<api::ImportFile>() };
     let request = request.with_parameter("event_id", &args.event).with_query(&query)?.with_body(bytes.into());
-    Ok(report(
-        client.send_request(&request)?,
-        "import_id rows added existing skipped notes error_count",
-        &[("errors", "row field message")],
-    ))
+    client.send_request(&request).map(render_result)
+}
+
+pub(crate) fn render_result(result: serde_json::Value) -> Output {
+    report(result, "import_id rows added existing skipped notes error_count", &[("errors", "row field message")])
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use onsale_api::requests::{EndLease, ReportLease, TakeLease};
+use onsale_core::ids::SaleId;
 use onsale_units::url::percent_encode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -20,7 +21,7 @@ pub enum Leases {
     /// Lease seats to a point of sale and write their tickets to a file. Sell from only one copy of the file.
     Take {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Lease file.
         file: PathBuf,
         /// Partner ID. The event's policy must list the partner as a point of sale.
@@ -59,12 +60,12 @@ pub enum Leases {
     /// List the leases of an event.
     List {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// End an overdue lease without its final report. Tickets that were sold but not reported stop working.
     End {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Lease ID, from `leases list`.
         lease: String,
         /// Number of unreported tickets, from `leases list`, as confirmation.
@@ -75,7 +76,7 @@ pub enum Leases {
 
 #[derive(Serialize, Deserialize)]
 struct Lease {
-    event_id: u64,
+    event_id: SaleId,
     /// The event's name and date.
     #[serde(default)]
     event: String,
@@ -106,19 +107,18 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
         Leases::Take { event, file, partner, until, seats } => {
             let _lock = files::lock(&file)?;
             ensure!(!file.exists(), "{} already exists and may contain sales. Choose another file", file.display());
-            let (mut named, mut standing) = (Vec::new(), BTreeMap::<String, u16>::new());
+            let mut body = TakeLease { partner_id: partner, until, seats: Vec::new(), standing: BTreeMap::new() };
             for name in &seats {
                 // A standing area is written `SECTION=COUNT`. Anything else names seats.
-                let parts = name.rsplit_once('=');
-                match parts.and_then(|(area, count)| Some((area, count.trim().parse::<u16>().ok()?))) {
-                    Some((section, count)) => {
-                        let total = standing.entry(section.into()).or_default();
-                        *total = total.checked_add(count).with_context(|| format!("too many places in {section:?}"))?;
-                    }
-                    None => named.push(name.clone()),
+                if let Some((section, count)) = name.rsplit_once('=')
+                    && let Ok(count) = count.trim().parse::<u16>()
+                {
+                    let total = body.standing.entry(section.into()).or_default();
+                    *total = total.checked_add(count).with_context(|| format!("too many places in {section:?}"))?;
+                } else {
+                    body.seats.push(name.clone());
                 }
             }
-            let body = TakeLease { partner_id: partner, until, seats: named, standing };
             let lease: Lease = client.send_as(&api::TakeLease { event_id: event, body })?;
             files::write_json(&file, &lease)?;
             return Ok(lease.show(lease.unsold(), "number place price"));
@@ -161,15 +161,15 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
     Ok(output.unchanged_if(is_repeat, "there are no new sales to report"))
 }
 
-fn sell(file: &Path, numbers: &[String], draw: Option<&Path>) -> anyhow::Result<Output> {
+fn sell(file: &Path, numbers: &[String], svg_dir: Option<&Path>) -> anyhow::Result<Output> {
     let _lock = files::lock(file)?;
     let mut lease: Lease = files::read_json(file)?;
-    draw.map(std::fs::create_dir_all).transpose().context("--draw")?;
+    svg_dir.map(std::fs::create_dir_all).transpose().context("--draw")?;
     let sold = lease.sell(numbers, files::now_ms());
     // Save even after a refusal, so that the latest time seen is remembered.
     files::write_json(file, &lease)?;
     let sold = sold?;
-    for (dir, position) in sold.iter().filter_map(|position| draw.zip(Some(position))) {
+    for (dir, position) in sold.iter().filter_map(|position| svg_dir.zip(Some(position))) {
         let ticket = &lease.tickets[position - 1];
         let text = |field| ticket[field].as_str().unwrap_or_default();
         let picture = onsale_tickets::svg(text("code")).unwrap_or_default();

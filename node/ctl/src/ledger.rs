@@ -11,6 +11,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use onsale_api::ledger::SetAccountHolder;
 use onsale_api::requests::{BookTransfer, Collected, Period};
+use onsale_core::ids::SaleId;
 use serde_json::{Value, json};
 
 use crate::client::Client;
@@ -22,12 +23,12 @@ pub enum Money {
     /// Show the balance of each account. Debits are positive and credits are negative.
     Balances {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// List ledger postings, up to 1,000 at a time.
     Postings {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Start after this posting number.
         #[arg(long, default_value_t = 0)]
         after: u32,
@@ -50,7 +51,7 @@ pub enum Money {
     /// Record a transfer that is not part of an order, such as a payout, fee or voucher.
     Record {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         transfer: BookTransfer,
     },
@@ -173,7 +174,7 @@ pub(crate) enum TestEvents {
 }
 
 /// Resolves `1,Aida` or `all` to event IDs. If `all` skips events in test mode, it prints how many.
-pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Result<Vec<u64>> {
+pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Result<Vec<SaleId>> {
     if events.eq_ignore_ascii_case("all") {
         // A `reserved` event was never fully created, so it has no ledger.
         let all = client.send(&api::list_events())?.events.into_iter();
@@ -186,7 +187,7 @@ pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Res
         return Ok(chosen.iter().map(|event| event.event_id).collect());
     }
     let parts = || events.split(',').map(str::trim);
-    let has_names = parts().any(|part| part.parse::<u64>().is_err());
+    let has_names = parts().any(|part| part.parse::<SaleId>().is_err());
     let all = if has_names { event_names::list(client, events)? } else { Vec::new() };
     // A name may have a comma in it.
     let whole = event_names::folded(events);
@@ -201,15 +202,15 @@ pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Res
 }
 
 /// Returns the events in which the caller has money, although they have moved to another organiser.
-fn former_events(client: &Client, current: &[u64]) -> Result<BTreeSet<u64>> {
+fn former_events(client: &Client, current: &[SaleId]) -> Result<BTreeSet<SaleId>> {
     let table = client.json(&api::GetAccountingReport { query: Default::default() })?;
     let column = rows(&table["columns"]).position(|it| it["name"] == "event_id");
-    let ids = rows(&table["rows"]).filter_map(|row| row[column?].as_str()?.parse::<u64>().ok());
+    let ids = rows(&table["rows"]).filter_map(|row| row[column?].as_str()?.parse::<SaleId>().ok());
     Ok(ids.filter(|id| !current.contains(id)).collect())
 }
 
 /// Adds up the settlements of events by party.
-fn settle(client: &Client, events: &[u64], period: &Period) -> Result<Output> {
+fn settle(client: &Client, events: &[SaleId], period: &Period) -> Result<Output> {
     let responses = events.iter().map(|&event_id| client.json(&api::GetSettlement { event_id, query: period.clone() }));
     let settlements: Vec<Value> = responses.collect::<Result<_, _>>()?;
     let catalogue = crate::catalogue::Catalogue::read(client);

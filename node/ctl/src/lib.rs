@@ -104,7 +104,6 @@ impl Output {
         Output::new(applied, tables::applied(applied, outcome))
     }
 
-    /// Builds a plain acknowledgement.
     fn done(message: &str) -> Output {
         Output { json: serde_json::json!({ "done": message }), table: message.to_owned(), unchanged: None }
     }
@@ -135,11 +134,7 @@ impl Args {
     }
 
     fn client(&self) -> Result<Client> {
-        let trust = Trust {
-            ca_cert: self.ca_cert.as_deref(),
-            // The client certificate.
-            shows: self.certificate.as_deref(),
-        };
+        let trust = Trust { ca_cert: self.ca_cert.as_deref(), client_dir: self.certificate.as_deref() };
         Client::new(&self.url, &self.key, trust, self.idempotency_key.as_deref())
     }
 }
@@ -203,13 +198,13 @@ pub fn run(args: Args) -> Result<()> {
 
 fn print(output: Output, json: bool) -> Result<()> {
     let notice = output.unchanged.map(|reason| format!("Nothing was changed: {reason}."));
-    let text = match notice {
-        notice if json => {
-            if let Some(notice) = notice {
-                eprintln!("{notice}");
-            }
-            serde_json::to_string_pretty(&output.json)?
+    if json {
+        if let Some(notice) = notice {
+            eprintln!("{notice}");
         }
+        return terminal::print(&serde_json::to_string_pretty(&output.json)?, json);
+    }
+    let text = match notice {
         Some(notice) if output.table.is_empty() => notice,
         Some(notice) => format!("{}\n{notice}", output.table.trim_end()),
         None => output.table,

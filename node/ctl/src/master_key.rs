@@ -27,7 +27,7 @@ pub enum Verb {
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
-    let (key, advice): (MasterKey, _) = match verb {
+    let (key, advice) = match verb {
         Verb::Show => (client.send(&api::GetMasterKey {})?, ""),
         Verb::Rotate { leaked } if leaked => (
             rotate(client, leaked)?,

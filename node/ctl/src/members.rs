@@ -6,6 +6,7 @@ use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::imports::MemberImportQuery;
 use onsale_api::members::{ChangeMembership, MemberQuery};
+use onsale_core::ids::SaleId;
 
 use crate::client::{Client, parameter};
 use crate::reports::report;
@@ -18,7 +19,7 @@ pub enum Verb {
     /// List or find the cards of a plan, newest first.
     List {
         /// The plan's event ID.
-        event_id: u64,
+        event_id: SaleId,
         /// A part of a name, an address or a number.
         search: Option<String>,
         /// The `next_page` of the previous list.
@@ -28,7 +29,7 @@ pub enum Verb {
     /// Import members, and update the dates of those that were imported before.
     Import {
         /// The plan's event ID.
-        event_id: u64,
+        event_id: SaleId,
         /// A CSV or XLSX file.
         file: PathBuf,
         /// Only report what would be imported.
@@ -40,7 +41,7 @@ pub enum Verb {
     /// Change the last day of a membership, or end or resume it. No money moves.
     Change {
         /// The plan's event ID.
-        event_id: u64,
+        event_id: SaleId,
         /// The card's order ID, from `members list`.
         order_id: String,
         /// The card's position in its order.
@@ -72,12 +73,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             let query =
                 MemberImportQuery { preview, mapping: Some(map.json()?.unwrap_or_default()), ..Default::default() };
             let bytes = std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
-            let result = client.json(&api::ImportMembers { event_id, query, file: bytes.into() })?;
-            report(
-                result,
-                "import_id rows added existing skipped notes error_count",
-                &[("errors", "row field message")],
-            )
+            crate::imports::render_result(client.json(&api::ImportMembers { event_id, query, file: bytes.into() })?)
         }
         Verb::Change { event_id, order_id, place, valid_until, end, resume } => {
             let (order_id, place) = (parameter("order_id", &order_id)?, parameter("place", &place.to_string())?);

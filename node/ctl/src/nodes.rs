@@ -9,8 +9,7 @@ use crate::{Output, api, standby};
 pub fn promote(client: &Client, node: u64) -> Result<Output> {
     let list = client.send(&api::ListNodes {})?;
     client.execute(&api::PromoteNode { node_id: node })?;
-    let mut nodes = list.nodes.iter();
-    let condition = if nodes.any(|it| it.node_id == node && it.silent) {
+    let condition = if list.nodes.iter().any(|it| it.node_id == node && it.silent) {
         " once it responds and has caught up. It is not responding now"
     } else {
         ""
@@ -21,7 +20,7 @@ pub fn promote(client: &Client, node: u64) -> Result<Output> {
 pub fn drain(client: &Client, node: u64) -> Result<Output> {
     // Read first, so that an error means that nothing was done.
     let nodes = client.send(&api::ListNodes {})?;
-    let groups = client.send(&api::ListGroups { query: Default::default() })?;
+    let groups = client.send(&api::list_groups())?;
     client.execute(&api::DrainNode { node_id: node })?;
     // A group keeps an odd number of voters, so the node keeps its vote if too few others can fill that number.
     // `silent` means that a node is not responding.
@@ -40,8 +39,8 @@ pub fn drain(client: &Client, node: u64) -> Result<Output> {
     }))
 }
 
-pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> Result<Output> {
-    let query = api::RemoveQuery { accept_reduced_redundancy: may_reduce_redundancy };
+pub fn remove(client: &Client, node: u64, accept_reduced_redundancy: bool) -> Result<Output> {
+    let query = api::RemoveQuery { accept_reduced_redundancy };
     client.execute(&api::RemoveNode { node_id: node, query })?;
     Ok(Output::done(&format!("node {node} was removed from the cluster")))
 }

@@ -6,6 +6,7 @@ use onsale_api::requests::{
     AddKey, AddPartner, Invite, Join, Recover, RevokeKeyQuery, SearchQuery, SetAddresses, Transfer,
 };
 use onsale_api::responses::{HoldPage, LogFilter, OrderPage, PartnerList, Sampling};
+use onsale_core::ids::SaleId;
 
 use crate::args::{Groups, Holds, Keys, Nodes, OrderOrHold, Orders, Partners, Search};
 use crate::catalogue::Catalogue;
@@ -62,15 +63,15 @@ pub fn partners(client: &Client, verb: Partners) -> Result<Output> {
         Partners::Webhooks => {
             let list = client.send(&api::ListPartnerWebhooks {})?;
             let mut table = tables::new_table(&["webhook", "partner", "key", "receiver", "refused", "status"]);
-            for it in &list.webhooks {
-                let status = it.error.as_deref().unwrap_or("active");
+            for webhook in &list.webhooks {
+                let status = webhook.error.as_deref().unwrap_or("active");
                 table.add_row([
-                    it.webhook_id.clone(),
-                    it.partner_id.to_string(),
-                    it.key_id.clone(),
-                    it.origin.clone(),
-                    it.failure_count.to_string(),
-                    String::from(if it.paused { "paused" } else { status }),
+                    webhook.webhook_id.clone(),
+                    webhook.partner_id.to_string(),
+                    webhook.key_id.clone(),
+                    webhook.origin.clone(),
+                    webhook.failure_count.to_string(),
+                    String::from(if webhook.paused { "paused" } else { status }),
                 ]);
             }
             Output::new(&list, table.to_string())
@@ -127,6 +128,7 @@ pub fn keys(client: &Client, verb: Keys) -> Result<Output> {
         }
         Keys::Revoke { key_id, with_created, keep_created } => {
             let query = RevokeKeyQuery { with_created: (with_created || keep_created).then_some(with_created) };
+            // Compare the lists before and after, to report the other keys that ended with this one.
             let mut ended = client.send(&api::ListKeys {}).unwrap_or_default();
             client.execute(&api::RevokeApiKey { key_id: parameter("key_id", &key_id)?, query })?;
             // The list is not available to a caller who has revoked their own key.
@@ -162,7 +164,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
             Ok(Output::done(&format!("node {node} has joined. Next, run `onsale ctl nodes promote {node}`")))
         }
         Nodes::Invite { node, certs, hosts } => {
-            let (id, sealed, text) = invitation::make(&certs, node, &hosts)?;
+            let invitation::Invitation { id, sealed, text } = invitation::make(&certs, node, &hosts)?;
             client.execute(&api::InviteNode { body: Invite { id, sealed } })?;
             Ok(Output::done(&format!(
                 "Run this on the new machine within one hour. It works only once:\n  onsale certs accept {text} --from {}",
@@ -184,7 +186,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
         }
         Nodes::Remove { node, accept_reduced_redundancy } => nodes::remove(client, node, accept_reduced_redundancy),
         Nodes::LogFilter { node, filter } => {
-            let response: LogFilter = match filter {
+            let response = match filter {
                 Some(filter) => client.send(&api::SetLogFilter { node_id: node, body: LogFilter { filter } })?,
                 None => client.send(&api::GetLogFilter { node_id: node })?,
             };
@@ -192,7 +194,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
             Output::new(&response, text)
         }
         Nodes::Sampling { node, ratio } => {
-            let response: Sampling = match ratio {
+            let response = match ratio {
                 Some(ratio) => client.send(&api::SetSampling { node_id: node, body: Sampling { ratio } })?,
                 None => client.send(&api::GetSampling { node_id: node })?,
             };
@@ -206,7 +208,7 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
 
 pub fn groups(client: &Client, verb: Groups) -> Result<Output> {
     match verb {
-        Groups::List => Output::rendered(&client.send(&api::ListGroups { query: Default::default() })?, tables::groups),
+        Groups::List => Output::rendered(&client.send(&api::list_groups())?, tables::groups),
         Groups::Transfer { group, to } => {
             client.execute(&api::TransferLeadership { group_id: group, body: Transfer { to } })?;
             Ok(Output::done(&format!("transferring leadership of group {group} to node {to}")))
@@ -222,10 +224,9 @@ pub fn groups(client: &Client, verb: Groups) -> Result<Output> {
     }
 }
 
-pub fn observe(client: &Client, sale: u64) -> Result<Output> {
+pub fn observe(client: &Client, sale: SaleId) -> Result<Output> {
     let state = client.json(&api::InspectReplica { event_id: sale })?;
-    let table = tables::sale_state(&state);
-    Output::new(&state, table)
+    Output::rendered(&state, tables::sale_state)
 }
 
 fn query(search: Search) -> SearchQuery {

@@ -35,9 +35,9 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::List => {
             let mut table = tables::new_table(&["actor", "organiser", "group", "state"]);
-            for it in &list.organisers {
-                let (id, group) = (it.actor_id.to_string(), it.group_id.to_string());
-                table.add_row([id, format!("{:?}", it.organiser), group, it.state.clone()]);
+            for actor in &list.organisers {
+                let (id, group) = (actor.actor_id.to_string(), actor.group_id.to_string());
+                table.add_row([id, format!("{:?}", actor.organiser), group, actor.state.clone()]);
             }
             Output::new(&list, table.to_string())
         }

@@ -3,6 +3,7 @@
 use anyhow::{Context as _, Result};
 use onsale_api::requests::RefundCharge;
 use onsale_api::responses;
+use onsale_core::ids::SaleId;
 
 use crate::args::Payments;
 use crate::client::{Client, parameter};
@@ -20,8 +21,7 @@ pub fn run(client: &Client, verb: Payments) -> Result<Output> {
         Payments::Show { event, order } => {
             let payment =
                 client.send(&api::GetPayment { event_id: event, order_id: parameter("order_id", &order)? })?;
-            let table = tables::payments::charges(std::slice::from_ref(&payment));
-            Output::new(&payment, table)
+            Output::new(&payment, tables::payments::charges(std::slice::from_ref(&payment)))
         }
         Payments::RetryRefund { event, order: Some(order), charge, .. } => Output::new(
             &retry(client, event, &order, charge.as_deref())?,
@@ -49,12 +49,12 @@ pub fn run(client: &Client, verb: Payments) -> Result<Output> {
     }
 }
 
-fn retry(client: &Client, event: u64, order: &str, charge: Option<&str>) -> Result<responses::Applied> {
+fn retry(client: &Client, event: SaleId, order: &str, charge: Option<&str>) -> Result<responses::Applied> {
     let body = api::RetryRefund { charge: charge.map(str::to_owned) };
     client.send(&api::RetryStoppedRefund { event_id: event, order_id: parameter("order_id", order)?, body })
 }
 
-fn retry_all(client: &Client, event: u64) -> Result<Output> {
+fn retry_all(client: &Client, event: SaleId) -> Result<Output> {
     let list = client.send(&api::ListPayments { event_id: event })?;
     let mut retried = std::collections::BTreeSet::new();
     for payment in &list.payments {

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context as _, Result, anyhow};
+use onsale_plan::{Options, StageChoice};
 
 use crate::args::Plan;
 use crate::{Output, files, tables};
-use onsale_plan::{self, Options, StageChoice};
 
 pub fn run(verb: Plan) -> Result<Output> {
     let strict = Options { requires_wheelchair_choice: true, ..Options::default() };
@@ -31,10 +31,13 @@ fn convert(file: &Path, options: &Options, is_for_pretix: bool) -> Result<Output
 }
 
 fn check(file: &Path, options: &Options) -> Result<Output> {
-    let name = file.display();
-    let bytes = read(file)?;
-    let imported = onsale_plan::read(&bytes, options).map_err(|error| anyhow!("{name}: {error}"))?;
+    let imported = onsale_plan::read(&read(file)?, options).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     Output::new(&imported.report, tables::plan(&imported.report))
+}
+
+/// Reads a plan file as the value of a request's field.
+pub(crate) fn read_json<T: serde::de::DeserializeOwned>(file: &Path) -> Result<T> {
+    serde_json::from_slice(&read(file)?).with_context(|| format!("{} is not valid JSON", file.display()))
 }
 
 /// Reads a plan file up to the size limit. A sketch or a seat list is converted to a JSON plan.

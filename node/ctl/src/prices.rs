@@ -6,6 +6,7 @@ use anyhow::{Result, anyhow};
 use onsale_api::operation::ClientOperation;
 use onsale_api::price_preview::{self, Question};
 use onsale_api::{responses, timestamp};
+use onsale_core::ids::SaleId;
 use onsale_plan::Options;
 use onsale_prices::{BYTES_MAX, PriceList};
 use onsale_proto::channel::v1::SeatMap;
@@ -36,11 +37,11 @@ pub fn run(client: &Client, verb: Prices) -> Result<Output> {
 }
 
 /// Sets an event's price list, and reports the resulting version.
-fn set(client: &Client, event: u64, file: &Path) -> Result<Output> {
+fn set(client: &Client, event: SaleId, file: &Path) -> Result<Output> {
     // Validate locally first, so that an error names the file.
     read(file)?;
     let before = get_prices(client, event, None).ok().map(|it| it.version);
-    let applied = client.send(&api::SetPrices { event_id: event, file: bytes(file)?.into() })?;
+    let applied = client.send(&api::SetPrices { event_id: event, file: read_bytes(file)?.into() })?;
     terminal::warn(&applied.warnings);
     let prices = get_prices(client, event, None)?;
     let mut table = format!("event {event} uses price list version {}", prices.version);
@@ -54,11 +55,11 @@ fn set(client: &Client, event: u64, file: &Path) -> Result<Output> {
     Ok(Output::new(&applied, table)?.unchanged_if(is_same, &reason))
 }
 
-fn get_prices(client: &Client, event: u64, version: Option<u32>) -> Result<responses::Prices> {
+fn get_prices(client: &Client, event: SaleId, version: Option<u32>) -> Result<responses::Prices> {
     client.send(&api::GetPrices { event_id: event, query: api::PricesQuery { version } })
 }
 
-fn bytes(file: &Path) -> Result<Vec<u8>> {
+fn read_bytes(file: &Path) -> Result<Vec<u8>> {
     files::read_bytes(file, BYTES_MAX)
 }
 
@@ -100,7 +101,7 @@ fn preview(client: &Client, args: Explain) -> Result<Output> {
     };
     let quote = match args.event {
         Some(event) => {
-            let explain = api::ExplainEventPrices { event_id: event, file: bytes(&args.file)?.into() };
+            let explain = api::ExplainEventPrices { event_id: event, file: read_bytes(&args.file)?.into() };
             client.send_request(&explain.write()?.with_query(&query(question))?)?
         }
         None => price_preview::explain(&list, question, files::now_ms() as i64)?,

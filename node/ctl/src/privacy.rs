@@ -3,6 +3,7 @@
 use clap::builder::PossibleValue;
 use clap::{ArgGroup, Args, Subcommand};
 use onsale_api::requests::{ChangePrivacy, ChangeTerm, ErasureQuery, SubjectOrder, SubjectQuery};
+use onsale_core::ids::SaleId;
 use serde_json::Value;
 
 use crate::client::Client;
@@ -17,13 +18,13 @@ pub enum Privacy {
     /// Show an event's purposes and retention periods for personal data.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Change an event's privacy settings. A shorter retention period also applies to existing data.
     #[command(group(ArgGroup::new("term").args(["statement", "keep_days"]).multiple(true).requires("purpose")))]
     Set {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Whether ticket holders must give an identity document number, which gates check.
         #[arg(long, value_name = "true|false")]
         real_names: Option<bool>,
@@ -104,8 +105,8 @@ pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
     Ok(match verb {
         Privacy::Show { event } => render_terms(client.json(&api::GetPrivacy { event_id: event })?),
         Privacy::Set { event, real_names, purpose, statement, keep_days } => {
-            let (mut body, term) =
-                (ChangePrivacy { real_names, ..Default::default() }, ChangeTerm { statement, keep_days });
+            let mut body = ChangePrivacy { real_names, ..Default::default() };
+            let term = ChangeTerm { statement, keep_days };
             match purpose.as_deref() {
                 Some("contact") => body.contact = term,
                 Some("admission") => body.admission = term,

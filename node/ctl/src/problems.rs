@@ -5,6 +5,7 @@
 use std::thread;
 
 use onsale_api::responses::{EventEntry, EventList, EventSummary, Queue};
+use onsale_core::ids::SaleId;
 use serde::Serialize;
 
 use crate::api;
@@ -23,7 +24,7 @@ pub struct ProblemList {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ProblemEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     #[serde(skip)]
     pub starts_at: String,
@@ -38,8 +39,7 @@ pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
     let chunks = open.chunks(open.len().div_ceil(THREADS).max(1));
     let mut events: Vec<ProblemEvent> = thread::scope(|scope| {
         let threads = Vec::from_iter(chunks.map(|chunk| scope.spawn(move || check_all(chunk))));
-        let results = threads.into_iter().filter_map(|it| it.join().ok());
-        results.flatten().collect()
+        threads.into_iter().filter_map(|it| it.join().ok()).flatten().collect()
     });
     events.sort_by_key(|event| event.event_id);
     Ok(ProblemList { events, asked: open.len() })

@@ -11,6 +11,7 @@ use onsale_api::reports::Format;
 use onsale_api::requests::{FormatQuery, GenerateCodes, ImportCodes, RemoveCodes};
 use onsale_api::responses::CodesAdded;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffers};
+use onsale_core::ids::SaleId;
 use serde_json::{Value, json};
 
 use crate::client::Client;
@@ -22,14 +23,14 @@ pub enum Codes {
     /// Generate random codes for a rule or ticket type, and print one on each line.
     Generate {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         request: GenerateCodes,
     },
     /// Import codes for a rule or ticket type from a spreadsheet.
     Import {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// CSV or XLSX file.
         file: PathBuf,
         #[command(flatten)]
@@ -38,7 +39,7 @@ pub enum Codes {
     /// List the codes with their uses, orders and discounts.
     List {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Write the list to a .csv, .xlsx or .ndjson file.
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
@@ -46,7 +47,7 @@ pub enum Codes {
     /// Remove generated or imported codes. Existing holds and orders keep their prices.
     Remove {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         request: RemoveCodes,
     },
@@ -55,14 +56,14 @@ pub enum Codes {
     /// An omitted limit stays as it is. When codes are first shared, it comes from this event's price list.
     Share {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         request: ShareCodes,
     },
     /// Show the limits that an event shares with others, and their total use.
     Shared {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
 }
 
@@ -93,7 +94,7 @@ pub fn run(client: &Client, verb: Codes) -> Result<Output> {
     }
 }
 
-fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> Result<Output> {
+fn import(client: &Client, event: SaleId, file: &Path, options: &ImportCodes) -> Result<Output> {
     let bytes = files::read_bytes(file, FILE_BYTES_MAX)?;
     read_file(&bytes, options).map_err(|problem| {
         let reason = problem.detail.replace("the option `", "`--").replace("--no_header", "--no-header");
@@ -145,7 +146,7 @@ fn describe_use_limit(added: &CodesAdded) -> String {
     }
 }
 
-fn list(client: &Client, event: u64) -> Result<Output> {
+fn list(client: &Client, event: SaleId) -> Result<Output> {
     let lines =
         client.bytes(&api::ListCodes { event_id: event, query: FormatQuery { format: Some(Format::Ndjson) } })?;
     let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines).into_iter().collect::<Result<_, _>>()?;
@@ -153,7 +154,7 @@ fn list(client: &Client, event: u64) -> Result<Output> {
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
 }
 
-fn export(client: &Client, event: u64, file: &Path) -> Result<Output> {
+fn export(client: &Client, event: SaleId, file: &Path) -> Result<Output> {
     let (name, extension) = (file.display(), file.extension().unwrap_or_default());
     let format = extension.to_string_lossy().to_lowercase();
     ensure!(

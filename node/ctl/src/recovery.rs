@@ -1,4 +1,7 @@
 //! `onsale ctl recovery`: shows the progress and the report of the last restore, recovery or forced takeover.
+//!
+//! After any of these, the cluster repairs its data in steps, and keeps sales and doors closed until it is done. A step
+//! that needs the operator reports an `obstacle`.
 
 use std::time::{Duration, Instant};
 
@@ -30,9 +33,9 @@ pub enum Verb {
 }
 
 pub fn run(client: &Client, verb: Verb) -> Result<Output> {
-    let last: LastRecovery = match verb {
+    let last = match verb {
         Verb::Show { wait: false } => client.send(&api::GetRecovery {})?,
-        Verb::Show { wait: true } => await_end(client)?,
+        Verb::Show { wait: true } => wait_until_stopped(client)?,
         Verb::Continue { accept_data_loss } => resume(client, ContinueRecovery { accept_data_loss })?,
         Verb::Acknowledge => {
             client.execute(&api::AcknowledgeRecovery {})?;
@@ -44,7 +47,7 @@ pub fn run(client: &Client, verb: Verb) -> Result<Output> {
 
 fn resume(client: &Client, body: ContinueRecovery) -> Result<LastRecovery> {
     client.send(&api::ResumeRecovery { body })?;
-    await_end(client)
+    wait_until_stopped(client)
 }
 
 /// Lets a restore with `--review` finish, if one is waiting.
@@ -58,15 +61,16 @@ pub(crate) fn end_review(client: &Client) -> Result<()> {
 
 /// Waits for the recovery that a forced takeover has begun, and returns its report.
 pub(crate) fn await_report(client: &Client) -> String {
-    match await_end(client) {
+    match wait_until_stopped(client) {
         Ok(last) if last.recovery.as_ref().is_some_and(|it| it.kind.is_takeover()) => describe(&last),
-        // A copy and an unfinished upgrade have no steps to take.
+        // A test copy, or a cluster with an unfinished upgrade, runs no recovery steps.
         Ok(_) => "Sales have resumed. Nothing was compared with the backup or the payment providers.".into(),
         Err(error) => format!("Cannot read the report ({error:#}). Run `onsale ctl recovery show --wait`."),
     }
 }
 
-fn await_end(client: &Client) -> Result<LastRecovery> {
+/// Polls until the recovery is done or needs the operator, but at most for `WATCH_TIMEOUT`.
+fn wait_until_stopped(client: &Client) -> Result<LastRecovery> {
     let deadline = Instant::now() + WATCH_TIMEOUT;
     loop {
         let last = client.send(&api::GetRecovery {})?;
@@ -96,12 +100,12 @@ fn describe(last: &LastRecovery) -> String {
         ("the backup continues at", report.new_backup.clone()),
     ];
     lines.extend(facts.into_iter().filter_map(|(label, value)| Some(format!("  {label}: {}", value?))));
-    let decide = if report.is_acknowledged {
+    let decisions_title = if report.is_acknowledged {
         "Decisions, which were acknowledged:"
     } else {
         "Decide these, and then run `onsale ctl recovery acknowledge`:"
     };
-    for (title, notes) in [("Notes:", &report.notes), (decide, &report.decisions)] {
+    for (title, notes) in [("Notes:", &report.notes), (decisions_title, &report.decisions)] {
         lines.extend((!notes.is_empty()).then(|| title.to_owned()));
         lines.extend(notes.iter().map(|it| format!("  {}", it.text)));
     }

@@ -3,6 +3,7 @@
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use onsale_api::rehearsal::{RehearsalReport, RehearsalStep, RehearsalVerdict, StartRehearsal};
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{Output, api};
@@ -11,7 +12,7 @@ use crate::{Output, api};
 pub struct Rehearse {
     /// Event ID or unique name.
     #[arg(value_name = "EVENT")]
-    event: u64,
+    event: SaleId,
     /// The recipient of the test email. Defaults to you, or else the address in the organiser's profile.
     #[arg(long, value_name = "ADDRESS")]
     to: Option<String>,

@@ -1,10 +1,9 @@
 //! `onsale ctl orders reinstate`: reapplies orders that were acknowledged after the point to which a backup was
 //! restored.
 //!
-//! The restore lists them in `gap.json`, one *line* each, with *recordings* from which they can be replayed. Lines
-//! without a recording are entered as new purchases. A conflicting order is reported, and its seats are blocked.
-//!
-//! The JSON calls conflicts `unfit`, and blocked seats `kept`.
+//! The restore writes `gap.json`, which has a *line* for each such order and a *recording* of each event's lost
+//! changes. Lines without a recording are entered as new purchases. A conflicting order is reported, and its seats are
+//! blocked.
 
 mod recorded;
 
@@ -18,6 +17,7 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedSeats};
 use onsale_api::responses::Reinstated;
 use onsale_api::sets::set_of;
+use onsale_core::ids::SaleId;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -48,14 +48,14 @@ pub struct Args {
 #[derive(Default, Serialize)]
 struct Report {
     reinstated: usize,
-    /// Lines that had already been applied.
-    already_so: usize,
+    #[serde(rename = "already_so")]
+    already_applied: usize,
     /// Reinstated orders whose ticket codes have changed.
     new_codes: Vec<Remark>,
-    /// Lines that conflict with the current state.
-    unfit: Vec<Remark>,
+    #[serde(rename = "unfit")]
+    conflicts: Vec<Remark>,
     /// The events that were paused, because some places of their lost orders could not be blocked.
-    paused_events: Vec<u64>,
+    paused_events: Vec<SaleId>,
     dry_run: bool,
     /// Lines without a recording, which a dry run cannot try.
     untried: usize,
@@ -70,7 +70,7 @@ struct Report {
 struct Remark {
     partner_id: u32,
     channel: u16,
-    event_id: u64,
+    event_id: SaleId,
     /// The ID of the order, or of a released hold.
     id: String,
     /// The seats of a confirmed order, each as SECTION:FIRST-LAST.
@@ -115,7 +115,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> Result<Output> {
             )
         })?;
     }
-    // Any earlier, the resolver would redo parts that were about to be reinstated.
+    // The resolver completes work that spans events. It runs last, or it would redo what was about to be reinstated.
     for recorded in gap.recordings.iter().filter(|_| !args.dry_run) {
         // After a failure, the event starts the resolver by itself.
         let _started = crate::transactions::resolve(client, Some(recorded.event_id));
@@ -125,27 +125,27 @@ pub fn run(client: &Client, args: &Args, json: bool) -> Result<Output> {
         crate::recovery::end_review(client)?;
     }
     let output = Output::new(&report, report.text())?;
-    if report.unfit.is_empty() {
+    if report.conflicts.is_empty() {
         let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
         return Ok(output.unchanged_if(is_unchanged, "there is nothing left to reinstate"));
     }
     // Conflicts make the command fail, so print the report before returning the error.
     let text = if json { format!("{:#}", output.json) } else { output.table };
     crate::terminal::print(&text, json)?;
-    anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.unfit.len());
-    let has_seats = report.unfit.iter().any(|remark| !remark.seats.is_empty());
-    anyhow::ensure!(has_seats, "{} lines conflict", report.unfit.len());
+    anyhow::ensure!(!args.dry_run, "{} lines would conflict", report.conflicts.len());
+    let has_seats = report.conflicts.iter().any(|remark| !remark.seats.is_empty());
+    anyhow::ensure!(has_seats, "{} lines conflict", report.conflicts.len());
     bail!(
         "{} lines conflict. Seats marked KEPT stay blocked until their order is reinstated. \
          To release them, run `onsale ctl events unblock EVENT --for \"lost order ID\"`. \
          Buyers have tickets for the places marked NOT KEPT, so their events are paused",
-        report.unfit.len()
+        report.conflicts.len()
     )
 }
 
 /// Pauses the events in which a lost order has places that could not be blocked.
 fn pause_unprotected(client: &Client, report: &mut Report) -> Result<()> {
-    let unprotected = report.unfit.iter().filter(|it| !it.not_kept.is_empty());
+    let unprotected = report.conflicts.iter().filter(|it| !it.not_kept.is_empty());
     for event_id in set_of(unprotected.map(|it| it.event_id)) {
         // An event that is not on sale refuses this.
         if send(client, &api::PauseSale { event_id })?.is_ok() {
@@ -179,22 +179,20 @@ fn record(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -
         id: line.id(),
         seats: seats.clone(),
         why: reason,
-        kept: Vec::new(),
-        not_kept: Vec::new(),
+        ..Remark::default()
     };
     let result = match outcome {
         Ok(result) => result,
         Err(reason) => {
-            let seats = (!report.dry_run).then(|| block_seats(client, line));
-            let Reinstated { kept, not_kept, .. } = seats.transpose()?.unwrap_or_default();
-            report.unfit.push(Remark { kept, not_kept, ..remark(reason) });
+            let blocked = if report.dry_run { Reinstated::default() } else { block_seats(client, line)? };
+            report.conflicts.push(Remark { kept: blocked.kept, not_kept: blocked.not_kept, ..remark(reason) });
             return Ok(());
         }
     };
     if result.changed {
         report.reinstated += 1;
     } else {
-        report.already_so += 1;
+        report.already_applied += 1;
     }
     if result.has_new_codes {
         report.new_codes.push(remark(NEW_CODES.into()));
@@ -232,14 +230,14 @@ fn send<O: ClientOperation<Response: DeserializeOwned>>(
     client: &Client,
     operation: &O,
 ) -> Result<Result<O::Response, String>> {
-    let mut attempts = 1..ATTEMPTS;
+    let mut retries = 1..ATTEMPTS;
     loop {
         let error = match client.send(operation) {
             Ok(result) => return Ok(Ok(result)),
             Err(error) => error,
         };
         match error.downcast_ref::<Problem>() {
-            Some(problem) if problem.is_transient() && attempts.next().is_some() => {
+            Some(problem) if problem.is_transient() && retries.next().is_some() => {
                 std::thread::sleep(Duration::from_millis(500));
             }
             Some(problem) if is_line_error(problem) => return Ok(Err(problem.to_string())),
@@ -257,7 +255,7 @@ fn is_line_error(problem: &Problem) -> bool {
 
 impl Report {
     fn text(&self) -> String {
-        let remarks = self.new_codes.iter().chain(&self.unfit).map(|remark| {
+        let remarks = self.new_codes.iter().chain(&self.conflicts).map(|remark| {
             let Remark { partner_id, channel, event_id, id, seats, why: reason, kept, not_kept } = remark;
             let listed = |title: &str, places: &[String]| match places {
                 [] => String::new(),
@@ -283,7 +281,7 @@ impl Report {
         if self.untried > 0 {
             text += &format!("{} lines have no recording, so a dry run cannot test them\n", self.untried);
         }
-        let (done, already, conflicts) = (self.reinstated, self.already_so, self.unfit.len());
+        let (done, already, conflicts) = (self.reinstated, self.already_applied, self.conflicts.len());
         if self.dry_run {
             format!(
                 "{text}dry run, nothing was changed: {done} would be reinstated, {already} \

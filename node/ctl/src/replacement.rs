@@ -17,8 +17,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
     let body = Replace { peer_address: at };
     if let Err(error) = client.execute(&api::ReplaceNode { node_id: node, body }) {
         // If the command is repeated while the node is catching up, only show the progress.
-        let in_progress =
-            !pending_groups(&client.send(&api::ListGroups { query: Default::default() })?, node).is_empty();
+        let in_progress = !pending_groups(&client.send(&api::list_groups())?, node).is_empty();
         if !in_progress || !error.to_string().contains("nothing to replace") {
             return Err(error);
         }
@@ -27,7 +26,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
     let started = Instant::now();
     let mut pending: BTreeSet<u32> = BTreeSet::new();
     loop {
-        let groups = client.send(&api::ListGroups { query: Default::default() })?;
+        let groups = client.send(&api::list_groups())?;
         let behind = pending_groups(&groups, node);
         for group in pending.difference(&behind) {
             eprintln!("  group {group}: node {node} is a voter again");

@@ -6,65 +6,23 @@ use serde_json::Value;
 use crate::Output;
 
 /// The fields that hold money in minor units.
-const AMOUNTS: &[&str] = &[
-    "counter_cash",
-    "in_own_accounts",
-    "share",
-    "paid",
-    "transfer_refunds_total",
-    "net",
-    "gross",
-    "refunds",
-    "commission",
-    "collected_by_others",
-    "opening",
-    "settled",
-    "kept",
-    "unassigned",
-    "refundable",
-    "issued",
-    "balance",
-    "reserved",
-    "credited",
-    "debited",
-    "written_off",
-    "refund_owed",
-    "resale_premium",
-    "amount",
-    "price",
-    "total",
-    "tax",
-    "before",
-    "sold",
-    "returned",
-    "transferred",
-    "owed",
-    "received",
-    "refund_due",
-    "refunded",
-    "resale_profit",
-];
+const AMOUNTS: &str = "counter_cash in_own_accounts share paid transfer_refunds_total net gross refunds commission \
+    collected_by_others opening settled kept unassigned refundable issued balance reserved \
+    credited debited written_off refund_owed resale_premium amount price total tax before sold \
+    returned transferred owed received refund_due refunded resale_profit";
 
 /// The fields that hold timestamps, which are shown in the venue's time zone.
-const TIMES: &[&str] = &[
-    "due_at",
-    "at",
-    "earlier_at",
-    "answer_until",
-    "deadline",
-    "until",
-    "waiting_since",
-    "next_attempt",
-    "counted_from",
-];
+const TIMES: &str = "due_at at earlier_at answer_until deadline until waiting_since next_attempt counted_from";
 
-/// Renders each field in `lines`, then a table for each list and its columns in `tables`. Names are space-separated.
+/// Renders the fields named in `lines`, and the arrays named in `tables`. For example,
+/// `report(json, "total", &[("debts", "kind amount")])` gives the line `total: …` and a two-column table of debts.
 pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {
     let cell = |row: &Value, field: &str| {
+        let is_in = |fields: &str| fields.split(' ').any(|it| it == field);
         let currency = row["currency"].as_str().or(json["currency"].as_str());
         match (row[field].as_i64(), currency) {
-            (Some(amount), Some(currency)) if AMOUNTS.contains(&field) => ledger::format_amount(amount, currency),
-            _ if TIMES.contains(&field) && row[field].is_string() => crate::venue_time::show(&plain(&row[field])),
+            (Some(amount), Some(currency)) if is_in(AMOUNTS) => ledger::format_amount(amount, currency),
+            _ if is_in(TIMES) && row[field].is_string() => crate::venue_time::show(&plain(&row[field])),
             // Prefer the ticket number that staff type, which includes check letters.
             _ if field == "number" && row["typed_number"].is_string() => plain(&row["typed_number"]),
             _ => plain(&row[field]),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use onsale_api::revision::{CategoryPrice, NewCapacity, RevisePlan, Revised, SectionChoice};
+use onsale_core::ids::SaleId;
 use onsale_proto::channel::v1::SeatMap;
 
 use crate::args::Revise;
@@ -17,37 +18,32 @@ use crate::{Output, api, plans, tables, terminal};
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 pub(crate) fn revise(client: &Client, args: Revise) -> Result<Output> {
-    let mut request = RevisePlan {
+    let request = RevisePlan {
+        plan: args.plan.as_deref().map(plans::read_json).transpose()?,
+        hall_id: args.hall.map(|hall| hall_id(client, &hall)).transpose()?,
         match_ids: args.match_ids,
         renames: args.rename.into_iter().collect(),
         prices: args.price.into_iter().map(|(name, amount)| (name, CategoryPrice::Same(amount))).collect(),
         preview: args.dry_run,
         ..RevisePlan::default()
     };
-    if let Some(file) = args.plan {
-        let json = serde_json::from_slice(&plans::read(&file)?);
-        request.plan = Some(json.with_context(|| format!("{} is not valid JSON", file.display()))?);
-    }
-    if let Some(hall) = args.hall {
-        request.hall_id = Some(hall_id(client, &hall)?);
-    }
-    send(client, args.event, request)
+    send_and_describe(client, args.event, request)
 }
 
 pub(crate) fn set_capacity(
     client: &Client,
-    event: u64,
+    event: SaleId,
     section: String,
     capacity: u32,
     preview: bool,
 ) -> Result<Output> {
     let section = SectionChoice::Name(section);
     let request = RevisePlan { capacities: vec![NewCapacity { section, capacity }], preview, ..RevisePlan::default() };
-    send(client, event, request)
+    send_and_describe(client, event, request)
 }
 
 /// Returns whether an event sells exactly the places of a map. Their indices may differ after a revision.
-pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> Result<bool> {
+pub(crate) fn has_places(client: &Client, event: SaleId, map: &SeatMap) -> Result<bool> {
     let request = RevisePlan {
         plan: Some(serde_json::from_slice(&onsale_plan::write(map))?),
         preview: true,
@@ -57,7 +53,7 @@ pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> Result<b
 }
 
 /// Returns whether a plan's file blocks seats that the event has on sale.
-pub(crate) fn blocks_more(client: &Client, event: u64, file: &Path) -> Result<bool> {
+pub(crate) fn blocks_more(client: &Client, event: SaleId, file: &Path) -> Result<bool> {
     let plan = Some(serde_json::from_slice(&plans::read(file)?)?);
     Ok(post(client, event, RevisePlan { plan, preview: true, ..RevisePlan::default() })?.newly_blocked > 0)
 }
@@ -74,31 +70,31 @@ pub(crate) fn hall_id(client: &Client, text: &str) -> Result<String> {
     })
 }
 
-fn post(client: &Client, event: u64, request: RevisePlan) -> Result<Revised> {
+fn post(client: &Client, event: SaleId, request: RevisePlan) -> Result<Revised> {
     client.with_timeout(TIMEOUT).send(&api::RevisePlan { event_id: event, body: request })
 }
 
-fn send(client: &Client, event: u64, request: RevisePlan) -> Result<Output> {
+fn send_and_describe(client: &Client, event: SaleId, request: RevisePlan) -> Result<Output> {
     let revised = post(client, event, request)?;
     terminal::warn(&revised.warnings);
     let mut text = String::new();
     if !revised.changes.is_empty() {
         let mut table = tables::new_table(&["section", "added", "retired", "relabelled", "recategorised", "places"]);
-        for it in &revised.changes {
-            let name =
-                it.previous_name.as_ref().map_or_else(|| it.name.clone(), |old| format!("{} (was {old})", it.name));
-            let counts = [it.added, it.retired, it.relabelled, it.recategorised, it.capacity];
-            table.add_row(Vec::from_iter([name].into_iter().chain(counts.map(|count| count.to_string()))));
+        for section in &revised.changes {
+            let mut name = section.name.clone();
+            name.extend(section.previous_name.iter().map(|old| format!(" (was {old})")));
+            let counts = [section.added, section.retired, section.relabelled, section.recategorised, section.capacity];
+            table.add_row([name].into_iter().chain(counts.map(|count| count.to_string())));
         }
         writeln!(text, "{table}")?;
     }
     for category in &revised.unpriced {
         writeln!(text, "{category} needs a price: add --price \"{category}=AMOUNT\"")?;
     }
-    for it in &revised.conflicts {
-        let kind = if it.order_id.is_some() { "order" } else { "hold" };
-        let id = it.order_id.as_deref().or(it.hold_id.as_deref()).unwrap_or_default();
-        writeln!(text, "prevented by {kind} {id}: {}", it.places.join(", "))?;
+    for conflict in &revised.conflicts {
+        let kind = if conflict.order_id.is_some() { "order" } else { "hold" };
+        let id = conflict.order_id.as_deref().or(conflict.hold_id.as_deref()).unwrap_or_default();
+        writeln!(text, "prevented by {kind} {id}: {}", conflict.places.join(", "))?;
     }
     let (before, after) = (revised.capacity_before, revised.capacity);
     if revised.applied {

@@ -67,7 +67,7 @@ struct Runner {
 }
 
 pub fn run(client: &Client, args: Rollout) -> Result<Output> {
-    let lock = if served_level(client)? >= u64::from(level::ROLLOUT_LOCKS) {
+    let lock = if checked_log_level(client)? >= u64::from(level::ROLLOUT_LOCKS) {
         Some(Lock::take(client)?)
     } else {
         eprintln!("This cluster has no lock for rollouts until its upgrade is finished. Run only one at a time.");
@@ -88,8 +88,7 @@ pub fn run(client: &Client, args: Rollout) -> Result<Output> {
     }
     if restarted.is_empty() {
         // An earlier rollout may have stopped at its last node.
-        let result = runner.watch();
-        result.context("no node needs a restart, but the cluster is unhealthy")?;
+        runner.watch().context("no node needs a restart, but the cluster is unhealthy")?;
         if let Some(to) = &runner.args.to {
             bail!(
                 "no node was restarted, because each already runs {to}. The cluster is healthy. To install another \
@@ -102,8 +101,9 @@ pub fn run(client: &Client, args: Rollout) -> Result<Output> {
     Ok(output.unchanged_if(restarted.is_empty(), "no node needed a restart"))
 }
 
-/// Asks for nothing but the level, because an older release lacks other routes and fields.
-fn served_level(client: &Client) -> Result<u64> {
+/// Returns the cluster's log level, or fails if this release cannot serve it. It reads only that field, because an
+/// older release lacks others.
+fn checked_log_level(client: &Client) -> Result<u64> {
     let nodes = client.json(&api::ListNodes {})?;
     let log_level = nodes["log_level"].as_u64().unwrap_or(0);
     ensure!(
@@ -147,8 +147,7 @@ impl Runner {
         );
         let is_due =
             |node: &&Node| (nodes.is_empty() || nodes.contains(&node.id)) && (to.is_none() || node.version != *to);
-        let due = health.nodes.iter().filter(is_due);
-        Ok(due.map(|node| node.id).collect())
+        Ok(health.nodes.iter().filter(is_due).map(|node| node.id).collect())
     }
 
     /// Restarts one of the remaining nodes, and returns its ID.
@@ -160,8 +159,7 @@ impl Runner {
         self.restart(&node)?;
         let timeout = Duration::from_secs(self.args.within_s);
         let after = self.wait(timeout, |health| health.restarted(&node).cloned())?;
-        let version = after.version.as_ref();
-        let version = version.map_or("an unknown version".to_owned(), Version::to_string);
+        let version = after.version.as_ref().map_or("an unknown version".to_owned(), Version::to_string);
         if let Some(to) = &self.args.to {
             ensure!(after.version.as_ref() == Some(to), "node {} restarted with {version} instead of {to}", node.id);
         }

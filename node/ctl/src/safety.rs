@@ -4,6 +4,7 @@ use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 use onsale_api::sets::set_of;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{Output, api, tables};
@@ -18,7 +19,7 @@ pub enum Safety {
         kind: String,
         /// Event ID or unique name.
         #[arg(long, value_name = "EVENT")]
-        event: Option<u64>,
+        event: Option<SaleId>,
         /// Only the key or organiser that the list shows under this subject.
         #[arg(long)]
         subject: Option<String>,
@@ -52,7 +53,7 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
 }
 
 /// Also returns the events that cannot be read.
-fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
+fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<SaleId>)> {
     let UnsafeSettings { mut settings, events_elsewhere } = client.send(&api::ListUnsafeSettings {})?;
     let mut unread = Vec::new();
     for event_id in events_elsewhere {
@@ -68,7 +69,7 @@ fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
     Ok((settings, unread))
 }
 
-fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<u64>) -> anyhow::Result<Output> {
+fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<SaleId>) -> anyhow::Result<Output> {
     settings.sort_by(|a, b| a.kind.cmp(&b.kind));
     let sections = settings.chunk_by(|a, b| a.kind == b.kind).map(|same| {
         let UnsafeSetting { kind, risk, remedy, fix, .. } = &same[0];

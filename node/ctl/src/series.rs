@@ -9,9 +9,10 @@ use onsale_api::responses::{EventEntry, EventList};
 use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Skipped, Unchanged};
 use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::{ChangeSeries, CopyEvent, PerformanceFilter, Repetition, SeriesResult, SeriesState};
+use onsale_core::ids::SaleId;
 use serde_json::json;
 
-use crate::catalogue::{Catalogue, date, start_ms};
+use crate::catalogue::{Catalogue, date, local_start, start_ms};
 use crate::client::Client;
 use crate::{Output, api, event_names, files, tables, terminal};
 
@@ -61,10 +62,10 @@ pub struct EditDetails {
     correction: bool,
     /// Take the kind, city, texts and media from this event's listing.
     #[arg(long, value_name = "EVENT")]
-    listing_of: Option<u64>,
+    listing_of: Option<SaleId>,
     /// Remove the overrides of this performance. Can be repeated.
     #[arg(long, value_name = "EVENT")]
-    reset: Vec<u64>,
+    reset: Vec<SaleId>,
 }
 
 #[derive(clap::Args, Debug)]
@@ -157,13 +158,13 @@ pub fn run(client: &Client, verb: Series, json: bool) -> Result<Output> {
     }
 }
 
-pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> Result<Output> {
+pub(crate) fn copy(client: &Client, event: SaleId, copy: &CopyEvent) -> Result<Output> {
     let copied = client.send(&api::CopyEvent { event_id: event, body: copy.clone() })?;
     terminal::warn(&copied.warnings);
     Output::new(&copied, format!("event {} was created as a draft", copied.event_id))
 }
 
-fn details(client: &Client, event_id: u64, edit: EditDetails, json: bool) -> Result<Output> {
+fn details(client: &Client, event_id: SaleId, edit: EditDetails, json: bool) -> Result<Output> {
     let mut series = client.send(&api::GetSeriesDetails { event_id })?;
     let sets_text = [&edit.name, &edit.venue, &edit.address].iter().any(|it| it.is_some());
     if !sets_text && edit.listing_of.is_none() && edit.reset.is_empty() {
@@ -233,7 +234,7 @@ fn show(result: &SeriesResult) -> Result<Output> {
     let mut table = tables::new_table(&["event", "starts at", "outcome", "notes"]);
     for row in &result.performances {
         table.add_row([
-            tables::number(row.event_id),
+            tables::number(row.event_id.map(|id| id.0)),
             row.starts_at.as_deref().and_then(date).unwrap_or_default(),
             format!("{:?}", row.outcome).to_lowercase(),
             row.error.as_ref().map_or_else(|| row.notes.join("; "), |error| error.detail.to_string()),
@@ -255,8 +256,8 @@ fn list(client: &Client) -> Result<Output> {
     let mut table = tables::new_table(&["series", "name", "performances", "first", "last"]);
     let mut rows = Vec::new();
     for (series_id, events) in all {
-        let [first, last] = [events.first(), events.last()]
-            .map(|event| event.and_then(|event| date(event.starts_at_local.as_deref()?)).unwrap_or_default());
+        let [first, last] =
+            [events.first(), events.last()].map(|event| event.and_then(local_start).unwrap_or_default());
         table.add_row([series_id.to_string(), events[0].name.clone(), events.len().to_string(), first, last]);
         rows.push(json!({ "series_id": series_id, "events": events }));
     }

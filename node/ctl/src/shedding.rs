@@ -3,7 +3,6 @@
 use clap::{Args, Subcommand};
 use onsale_api::local_time;
 use onsale_api::requests::{SetBreaker, SetShedding};
-use onsale_api::responses::Shedding;
 use onsale_api::shedding::Class;
 
 use crate::client::Client;
@@ -43,7 +42,7 @@ pub enum Breakers {
 }
 
 pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Output> {
-    let shedding: Shedding = if off || class.is_some() {
+    let shedding = if off || class.is_some() {
         let request = SetShedding { through: class, for_s: time };
         client.send(&api::OverrideShedding { body: request })?
     } else {

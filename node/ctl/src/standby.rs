@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use onsale_api::requests::TakeOver;
 use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{Output, api, tables};
@@ -39,7 +40,7 @@ pub enum Verb {
         lose_since: Option<String>,
         /// Accept the loss of an event that the command has reported, including its earlier orders. Can be repeated.
         #[arg(long, requires = "lose_since", value_name = "EVENT")]
-        lose_event: Vec<u64>,
+        lose_event: Vec<SaleId>,
         /// Exclude a standby node that is permanently lost. Can be repeated.
         #[arg(long, requires = "force", value_name = "NODE")]
         without: Vec<u64>,
@@ -138,7 +139,7 @@ fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
             group.members.iter().any(|member| member.state == "leader" && is_on_site(&member.node_id))
                 && group.voters.iter().all(is_on_site)
         };
-        let GroupList { groups, .. } = client.send(&api::ListGroups { query: Default::default() })?;
+        let GroupList { groups, .. } = client.send(&api::list_groups())?;
         let Some(behind) = groups.iter().find(|group| !has_switched(group)) else {
             return Ok(groups.iter().map(|it| it.voters.len()).min().unwrap_or(0));
         };
@@ -162,7 +163,7 @@ fn table(standby: &Standby) -> String {
             group.group_id.to_string(),
             group.node_id.to_string(),
             group.last_log.to_string(),
-            (group.complete_until.clone()).unwrap_or_else(|| "NEVER CAUGHT UP".into()),
+            group.complete_until.clone().unwrap_or_else(|| "NEVER CAUGHT UP".into()),
             tables::number(group.age_s),
         ]);
     }

@@ -162,10 +162,7 @@ pub fn keys(list: &KeyList) -> String {
             None => "",
         };
         let revoked = if key.creator_revoked { " (revoked)" } else { "" };
-        let organiser = match key.organiser.as_str() {
-            "" => "all",
-            organiser => organiser,
-        };
+        let organiser = if key.organiser.is_empty() { "all" } else { key.organiser.as_str() };
         let at = |time: &Option<String>| time.clone().unwrap_or_default();
         table.add_row([
             key.key_id.clone(),
@@ -219,7 +216,6 @@ pub fn nodes(list: &NodeList) -> String {
     table.to_string() + &zones(list) + &redundancy(list)
 }
 
-/// Warns of groups that tolerate too few failures.
 fn redundancy(list: &NodeList) -> String {
     if list.underreplicated_groups.is_empty() {
         return String::new();
@@ -254,9 +250,8 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
     let Upgrade { log_level, highest_log_level, finished, nodes, .. } = upgrade;
     let mut table = new_table(&["node", "supported log level", "blocked by"]);
     for node in nodes {
-        let supported = node.knows_log_level.map(|level| level.to_string());
-        let row = [node.node_id.to_string(), supported.unwrap_or_default()];
-        table.add_row(row.iter().chain([&node.missing]).cloned());
+        let supported = node.knows_log_level.map(|level| level.to_string()).unwrap_or_default();
+        table.add_row([node.node_id.to_string(), supported, node.missing.clone()]);
     }
     align_right(&mut table, &[0, 1]);
     let is_ready = nodes.iter().all(|node| node.missing.is_empty());
@@ -303,11 +298,8 @@ pub fn groups(list: &GroupList) -> String {
             table.add_row(head.iter().chain(&tail).cloned());
         }
         for (position, member) in group.members.iter().enumerate() {
-            // The group is named on its first line.
-            let head = head.iter().map(|cell| match position {
-                0 => cell.clone(),
-                _ => String::new(),
-            });
+            // The group is named only on its first line.
+            let head = if position == 0 { head.clone() } else { Default::default() };
             let tail = [
                 member.node_id.to_string(),
                 member.state.clone(),
@@ -317,7 +309,7 @@ pub fn groups(list: &GroupList) -> String {
                 number(member.lag),
                 member.digest.clone(),
             ];
-            table.add_row(head.chain(tail));
+            table.add_row(head.into_iter().chain(tail));
         }
     }
     align_right(&mut table, &[0, 1, 2, 3, 4, 6, 7, 8, 9]);

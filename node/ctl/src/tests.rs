@@ -7,6 +7,7 @@ use onsale_api::responses::{
     Blocked, EventEntry, EventList, EventSummary, GroupList, GroupView, Kept, MemberView, OrderPage, Place, Queue,
     SeatCounts,
 };
+use onsale_core::ids::SaleId;
 use onsale_units::url::percent_encode;
 
 use super::args::{Args, Events, Noun, Seats};
@@ -26,7 +27,7 @@ fn parse(line: &str) -> Result<Args, clap::Error> {
 
 fn entry() -> EventEntry {
     EventEntry {
-        event_id: 42,
+        event_id: SaleId(42),
         name: "Aida".into(),
         venue: "Arena".into(),
         test_mode: true,
@@ -47,7 +48,7 @@ fn seats_are_parsed_by_number_and_by_name() {
     let span = |section, seat, count| Seats::Numbered(Span { section, seat, count });
     let named = Seats::Named("Stalls/A/5-8".into());
     let expected = vec![span(0, 15, 1), span(2, 20, 10), named];
-    assert_eq!((event, seats), (42, expected));
+    assert_eq!((event, seats), (SaleId(42), expected));
 }
 
 /// A blocked seat that the table omits would never be put back on sale.
@@ -139,7 +140,7 @@ fn queue() -> Queue {
         fair: true,
         high_demand: false,
         message: Default::default(),
-        event_id: 42,
+        event_id: SaleId(42),
         phase: "open".into(),
         paused: false,
         closed: false,
@@ -219,7 +220,7 @@ fn event_problems_are_diagnosed() {
     assert_eq!(check(sold_out), "");
     let list = ProblemList {
         events: vec![ProblemEvent {
-            event_id: 42,
+            event_id: SaleId(42),
             name: "Aida".into(),
             starts_at: String::new(),
             leader: None,

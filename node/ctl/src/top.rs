@@ -16,6 +16,7 @@ use crossterm::cursor::MoveTo;
 use crossterm::queue;
 use crossterm::style::Print;
 use crossterm::terminal::{self, Clear, ClearType, DisableLineWrap, EnableLineWrap};
+use onsale_core::ids::SaleId;
 
 use self::dashboard::Dashboard;
 use self::poll::{EVENTS_MAX, Poller, Sample};
@@ -27,7 +28,7 @@ use crate::client::Client;
 pub struct Top {
     /// Up to 12 event IDs or unique names. Defaults to the 12 busiest events, with closed sales last.
     #[arg(value_name = "EVENT", num_args = 0..=EVENTS_MAX)]
-    events: Vec<u64>,
+    events: Vec<SaleId>,
     /// Refresh interval.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3600))]
     every: u64,

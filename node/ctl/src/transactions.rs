@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use onsale_api::transactions::{ITEMS_MAX, ResolverQuery, ResolverStarted, TransactionList, name_actor, name_work};
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{Output, api, tables};
@@ -15,7 +16,7 @@ pub enum Verb {
     Resolve {
         /// Run it only in the event or organiser with this ID.
         #[arg(long, value_name = "ID")]
-        actor: Option<u64>,
+        actor: Option<SaleId>,
     },
     /// Remove a discrepancy that you have dealt with.
     Dismiss {
@@ -41,7 +42,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     }
 }
 
-pub fn resolve(client: &Client, actor: Option<u64>) -> anyhow::Result<ResolverStarted> {
+pub fn resolve(client: &Client, actor: Option<SaleId>) -> anyhow::Result<ResolverStarted> {
     let started = client.send(&api::StartResolver { query: ResolverQuery { actor_id: actor } })?;
     anyhow::ensure!(
         started.unreachable_actors.is_empty(),
@@ -52,7 +53,7 @@ pub fn resolve(client: &Client, actor: Option<u64>) -> anyhow::Result<ResolverSt
     Ok(started)
 }
 
-fn name_actors(ids: &BTreeSet<u64>) -> String {
+fn name_actors(ids: &BTreeSet<SaleId>) -> String {
     Vec::from_iter(ids.iter().copied().map(name_actor)).join(", ")
 }
 

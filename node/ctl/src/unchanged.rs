@@ -17,7 +17,7 @@ use crate::{api, events, standby};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// An API path, the fields that its response would have after the command, and the message if it has them already.
+/// A request that reads a resource, the fields that the command would give it, and the message if it has them already.
 type Goal = (Outgoing, Value, &'static str);
 
 /// Returns why the command will have no effect. Call it before the command.

@@ -4,6 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use onsale_api::requests::SelectMessages;
 use onsale_api::responses::Applied;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::reports::report;
@@ -12,7 +13,7 @@ use crate::{Output, api};
 #[derive(Args, Debug)]
 pub struct Messages {
     /// Event ID or unique name.
-    event: u64,
+    event: SaleId,
     /// Destination name.
     destination: String,
     /// The message's sequence number, from `notifications show`.
@@ -23,7 +24,7 @@ pub struct Messages {
     all: bool,
 }
 
-pub fn show(client: &Client, event: u64) -> Result<Output> {
+pub fn show(client: &Client, event: SaleId) -> Result<Output> {
     let progress = client.json(&api::GetDeliveryReport { event_id: event })?;
     let columns = "destination through waiting waiting_since failed last_trouble";
     let mut tables = vec![("destinations", columns)];
@@ -34,7 +35,6 @@ pub fn show(client: &Client, event: u64) -> Result<Output> {
     Ok(report(progress, "", &tables))
 }
 
-/// Resends or dismisses messages. `verb` is the route's last segment, and `outcome` is printed on success.
 pub fn resend(client: &Client, messages: Messages, to: Option<String>) -> Result<Output> {
     let Messages { event, destination, sequence, all } = messages;
     let body = SelectMessages { sequence, all, to };
@@ -49,7 +49,7 @@ pub fn dismiss(client: &Client, messages: Messages) -> Result<Output> {
     describe(applied, event, sequence, "dismissed")
 }
 
-fn describe(applied: Applied, event: u64, sequence: Option<u32>, outcome: &str) -> Result<Output> {
+fn describe(applied: Applied, event: SaleId, sequence: Option<u32>, outcome: &str) -> Result<Output> {
     crate::terminal::warn(&applied.warnings);
     let subject = sequence.map_or("failed messages".into(), |it| format!("message {it}"));
     Output::new(&applied, format!("event {event}: {subject} {outcome}"))

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use onsale_api::responses::{self, AffectedEvent, MigrationReport};
+use onsale_api::responses::{AffectedEvent, MigrationReport};
 
 use crate::args::Upgrade;
 use crate::client::Client;
 use crate::{Output, api, tables};
 
 pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
-    let report: responses::Upgrade = match &verb {
+    let report = match &verb {
         None => client.send(&api::GetUpgrade {})?,
         Some(Upgrade::Finish { dry_run: true, .. }) => client.send(&api::PreviewUpgrade {})?,
         Some(Upgrade::Finish { without, .. }) => {
@@ -54,8 +54,9 @@ fn changes(events: &[AffectedEvent]) -> String {
     changes.sort_by_key(|&(_, names)| (names.len(), names));
     let mut text = String::new();
     // Changes that affect the same events share one heading.
-    for group in changes.chunk_by(|a, b| a.1 == b.1) {
-        text += &format!("\n\n{}:", group[0].1.join(", "));
+    for group in changes.chunk_by(|(_, events), (_, next_events)| events == next_events) {
+        let (_, events) = group[0];
+        text += &format!("\n\n{}:", events.join(", "));
         for (description, _) in group {
             text += &format!("\n  - {description}");
         }

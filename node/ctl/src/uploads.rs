@@ -89,7 +89,7 @@ pub fn run(client: &Client, verb: Verb) -> Result<Output> {
 }
 
 fn settings(client: &Client, change: UploadSettings) -> Result<Output> {
-    let settings: UploadSettings = if change == UploadSettings::default() {
+    let settings = if change == UploadSettings::default() {
         client.send(&api::GetUploadSettings {})?
     } else {
         client.send(&api::ChangeUploadSettings { body: change })?
@@ -116,8 +116,7 @@ pub fn read(file: &Path) -> Result<Vec<u8>> {
 }
 
 pub fn add(client: &Client, file: &Path, content: Vec<u8>, organiser: Option<String>) -> Result<UploadedPicture> {
-    let name = file.file_name().unwrap_or_default();
-    let name = name.to_string_lossy().into_owned();
+    let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
     client.send(&api::AddUpload { query: UploadQuery { organiser, name }, file: content.into() })
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 
 use crate::api;
 use crate::client::Client;
@@ -12,11 +13,11 @@ use crate::client::Client;
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The event that the command line names. A process runs one command.
-static EVENT: OnceLock<(Client, u64)> = OnceLock::new();
+static EVENT: OnceLock<(Client, SaleId)> = OnceLock::new();
 /// Its time zone, which is read only if the command shows a timestamp.
 static ZONE: OnceLock<String> = OnceLock::new();
 
-pub(crate) fn use_event(client: &Client, event: u64) {
+pub(crate) fn use_event(client: &Client, event: SaleId) {
     EVENT.get_or_init(|| (client.with_timeout(READ_TIMEOUT), event));
 }
 

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args as ClapArgs;
 use onsale_auth::trust::Trust;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{EventNames, waiting_room};
@@ -16,7 +17,7 @@ pub struct Args {
     pub file: Option<PathBuf>,
     /// Fetch the evidence for this event (ID or unique name) from a running cluster.
     #[arg(long)]
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     /// URL of any node's HTTP API.
     #[arg(long, env = "ONSALE_URL", default_value = "http://127.0.0.1:7200")]
     pub url: String,
@@ -41,7 +42,7 @@ impl Args {
     }
 
     fn client(&self) -> anyhow::Result<Client> {
-        let trust = Trust { ca_cert: self.ca_cert.as_deref(), shows: None };
+        let trust = Trust { ca_cert: self.ca_cert.as_deref(), ..Trust::default() };
         Client::new(&self.url, &self.key, trust, None)
     }
 }

@@ -2,14 +2,13 @@
 //!
 //! Visitors gather in the *lobby* and are shuffled when the sale opens, optionally with a *beacon*: a public random
 //! value that keeps the operator from choosing the order. An admitted visitor gets a signed *pass* to buy tickets.
-//!
-//! `hold_ms` is the latency of holds above which admissions slow down.
 
 use anyhow::{Context as _, Result, bail};
 use onsale_api::requests::{
     Beacon, Ceiling, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
 use onsale_api::responses;
+use onsale_core::ids::SaleId;
 
 use crate::args::{Enable, Queue, SetQueue};
 use crate::client::Client;
@@ -86,11 +85,11 @@ pub fn run(client: &Client, verb: Queue) -> Result<Output> {
 }
 
 /// Downloads the signed evidence of an event's shuffle, byte for byte.
-pub fn evidence(client: &Client, event: u64) -> Result<Vec<u8>> {
+pub fn evidence(client: &Client, event: SaleId) -> Result<Vec<u8>> {
     client.bytes(&api::GetQueueEvidence { event_id: event })
 }
 
-fn get_queue(client: &Client, event: u64) -> Result<responses::Queue> {
+fn get_queue(client: &Client, event: SaleId) -> Result<responses::Queue> {
     client.send(&api::GetQueue { event_id: event })
 }
 
@@ -148,22 +147,21 @@ pub(crate) fn settings_of(queue: &responses::Queue) -> QueueSettings {
 }
 
 /// Reads the waiting room's settings, applies `edit`, and writes them back.
-fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSettings)) -> Result<Output> {
+fn update_settings(client: &Client, event: SaleId, edit: impl FnOnce(&mut QueueSettings)) -> Result<Output> {
     let queue = get_queue(client, event)?;
     let mut settings = settings_of(&queue);
-    let before = settings.clone();
     edit(&mut settings);
     let applied = client.send(&api::SetQueue { event_id: event, body: settings.clone() })?;
     terminal::warn(&applied.warnings);
-    // Repeating the current weights is no change either, so treat it like the empty list in `before`.
+    // Repeating the current weights is no change either, so treat it like an empty list.
     let current_weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
     if current_weights.eq(&settings.weights) {
         settings.weights.clear();
     }
-    Ok(note_if_same(client, Output::applied(&applied, "waiting room updated")?, settings == before))
+    Ok(note_if_same(client, Output::applied(&applied, "waiting room updated")?, settings == settings_of(&queue)))
 }
 
-fn set_options(client: &Client, event_id: u64, body: QueueOptions) -> Result<Output> {
+fn set_options(client: &Client, event_id: SaleId, body: QueueOptions) -> Result<Output> {
     Output::applied(&client.send(&api::SetQueueOptions { event_id, body })?, "waiting room options set")
 }
 

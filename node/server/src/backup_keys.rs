@@ -18,17 +18,17 @@ const CREATION_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 
-/// Lets the store of the configuration file use the node's keys. Must be called on the node's runtime.
+/// Lets the configured backup store use the node's keys. Must be called on the node's runtime.
 pub(crate) fn of_node(store: Store, config: &BackupConfig, router: Arc<dyn Router>) -> Store {
     if config.has_key_file() {
         return store;
     }
-    let keys = Arc::new(NodeKeys { router, encrypts: config.encrypt, wanted: Notify::new() });
-    spawn(Arc::clone(&keys).create_when_wanted());
+    let keys = Arc::new(NodeKeys { router, encrypts: config.encrypt, key_missing: Notify::new() });
+    spawn(Arc::clone(&keys).create_when_missing());
     store.with_master_keys(keys)
 }
 
-/// Lets a command read a store with the lines of a master key file. There may be none, which suits a plain backup.
+/// Lets a command read a store with the keys from a master key file. An unencrypted backup needs none.
 pub fn of_lines(store: Store, lines: &[[u8; 32]]) -> Store {
     let keys = lines.iter().flat_map(|it| MasterKeys::new(it).backup_keys());
     store.with_master_keys(Arc::new(FileKeys(keys.collect())))
@@ -43,14 +43,14 @@ struct NodeKeys {
     router: Arc<dyn Router>,
     encrypts: bool,
     /// A write has found no master key.
-    wanted: Notify,
+    key_missing: Notify,
 }
 
 impl NodeKeys {
     /// A cluster creates its key on first use, which may be by the backup.
-    async fn create_when_wanted(self: Arc<Self>) {
+    async fn create_when_missing(self: Arc<Self>) {
         loop {
-            self.wanted.notified().await;
+            self.key_missing.notified().await;
             while !self.router.is_ready() {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
@@ -79,7 +79,7 @@ impl MasterKeySource for NodeKeys {
                 "the backup is encrypted under the master key, which this node lacks. Give all nodes the same \
                  privacy.master_key file"
             );
-            self.wanted.notify_one();
+            self.key_missing.notify_one();
             std::thread::sleep(POLL_INTERVAL);
         }
     }

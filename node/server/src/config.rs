@@ -75,6 +75,22 @@ pub struct NodeConfig {
     pub log_lines_per_s: u32,
 }
 
+impl NodeConfig {
+    pub(crate) fn as_founder(&self) -> Founder {
+        Founder {
+            id: self.id,
+            peer_address: self.peer_address.clone(),
+            partner_address: self.partner_address.clone(),
+            http_address: self.http_address.clone(),
+        }
+    }
+
+    pub(crate) fn log_settings(&self) -> onsale_admin::logging::Settings {
+        let (filter, format) = (self.log_filter.clone(), self.log_format.clone());
+        onsale_admin::logging::Settings { filter, format, lines_per_s: self.log_lines_per_s }
+    }
+}
+
 impl Default for NodeConfig {
     fn default() -> Self {
         NodeConfig {
@@ -113,6 +129,10 @@ pub struct ClusterConfig {
 }
 
 impl ClusterConfig {
+    pub(crate) fn is_single_node(&self) -> bool {
+        self.founders.len() <= 1 && self.join.is_empty()
+    }
+
     /// The `host:port` of `join`, which may be written as a URL.
     pub(crate) fn join_address(&self) -> &str {
         let address = self.join.trim();

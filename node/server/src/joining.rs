@@ -113,8 +113,7 @@ pub(crate) async fn create_first_key(config: &Config, cluster: &Cluster, admin: 
     let operators = || {
         cluster.ready().then(|| {
             let map = cluster.map();
-            let keys = map.keys.values().filter(|key| key.operator);
-            keys.map(|key| key.key_id.clone()).collect()
+            map.keys.values().filter(|key| key.operator).map(|key| key.key_id.clone()).collect()
         })
     };
     let store = || async {

@@ -37,7 +37,6 @@ use tokio::task::JoinHandle;
 
 use crate::task::spawn;
 
-/// The settings of an [`Engine`].
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     pub cluster: onsale_cluster::Config,
@@ -55,10 +54,10 @@ pub struct Settings {
     /// The master key, which encrypts personal data.
     pub master: Arc<onsale_engine::privacy::MasterKeyFile>,
     /// The archive for finished sales. Without one, they stay in memory.
-    pub shelf: Option<Arc<dyn onsale_actors::archive::Archive>>,
+    pub archive: Option<Arc<dyn onsale_actors::archive::Archive>>,
 }
 
-/// A running engine. To stop it, first set `going_down`, and then call `Cluster::shutdown` to stop the replicas.
+/// A running engine. To stop it, first set `close_streams`, and then call `Cluster::shutdown` to stop the replicas.
 pub struct Engine {
     pub sales: Arc<Sales>,
     /// Routes each event to the node that leads it.
@@ -79,13 +78,12 @@ pub struct Engine {
     /// The task that serves the partner API.
     pub partners: JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
     /// Set this to `true` to close the partners' streams.
-    pub going_down: watch::Sender<bool>,
+    pub close_streams: watch::Sender<bool>,
     /// Gives the partners' listener a connection from this process, which needs no TLS.
     pub in_process: mpsc::Sender<InboundConnection>,
 }
 
 impl Engine {
-    /// Starts on tokio's runtime.
     pub async fn start(settings: Settings, components: &Components, registry: &Registry) -> anyhow::Result<Engine> {
         let machines = |sales| Arc::new(SaleMachines(sales)) as _;
         Self::start_with(Cluster::start, settings, components, registry, machines).await
@@ -111,20 +109,19 @@ impl Engine {
             tls,
             issuers,
             master,
-            shelf: archive,
+            archive,
         } = settings;
         let archive_after = Duration::from_millis(sales_config.archive_after_ms);
         // All components use the node's clock instead of the raw wall clock.
         let clock = Arc::new(NodeClock::new(Arc::clone(&components.wall)));
         let components = &Components { wall: Arc::clone(&clock) as _, ..components.clone() };
-        // Start the sale actors, and give them their background threads (`lanes`), the archive and the payment
-        // providers.
+        // Start the sale actors, and give them their background threads, the archive and the payment providers.
         let sales =
             Sales::start(sales_config, Arc::clone(&clock) as _, SaleMetrics::new(registry)?, faults, components.seed)
                 .await
                 .context("cannot start the sale actors")?;
         sales.serve_from(onsale_map::level::SERVED);
-        sales.set_background_threads(Arc::clone(&components.lanes));
+        sales.set_background_threads(Arc::clone(&components.workers));
         if let Some(archive) = &archive {
             sales.set_archive(Arc::clone(archive));
         }
@@ -186,7 +183,7 @@ impl Engine {
         // Serve the partner API, over the network and over in-process connections. It accepts API keys, and tokens from
         // the OIDC issuers.
         let authenticator = Authenticator::new(Arc::clone(&router) as _).with_issuers(issuers);
-        let (going_down, shutdown) = watch::channel(false);
+        let (close_streams, shutdown) = watch::channel(false);
         let incoming = components
             .net
             .listen(&partner_address)
@@ -227,7 +224,7 @@ impl Engine {
                 let _sale_access = sale_access;
                 onsale_grpc::serve(partners, incoming).await
             }),
-            going_down,
+            close_streams,
             in_process,
         })
     }

@@ -42,8 +42,7 @@ pub(crate) fn print_url(settings: &mut onsale_shop::Config, scheme: &str, addres
 /// Raises the open-file limit, and caps the shop's connections at half of it, so that visitors cannot starve the log.
 pub(crate) fn limit_connections(settings: &mut onsale_shop::Config) {
     let maximum = getrlimit(Resource::Nofile).maximum;
-    let current = maximum;
-    let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     settings.connections_max = settings.connections_max.min((files / 2) as usize);
 }

@@ -24,7 +24,6 @@ impl Signals {
         Ok(Signals { terminate: signal(SignalKind::terminate())?, interrupt: signal(SignalKind::interrupt())? })
     }
 
-    /// Waits for the next SIGTERM or SIGINT.
     pub async fn next(&mut self) {
         tokio::select! {
             _ = self.terminate.recv() => {}
@@ -79,8 +78,7 @@ fn leads(cluster: &Cluster, group: &GroupStatus) -> bool {
 
 /// Returns the other voters, in order of increasing lag.
 fn successors(own_id: u64, group: &GroupStatus) -> Vec<u64> {
-    let others = group.voters.iter().copied().filter(|node| *node != own_id);
-    let mut others: Vec<u64> = others.collect();
+    let mut others = Vec::from_iter(group.voters.iter().copied().filter(|node| *node != own_id));
     others.sort_by_key(|node| group.lag.get(node).copied().unwrap_or(u64::MAX));
     others
 }

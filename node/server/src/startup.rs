@@ -82,7 +82,7 @@ pub(crate) async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         close_streams,
         stopping,
         tracer,
-        shipping,
+        backup,
         shop,
     } = running;
     let mut is_bootstrapped = false;
@@ -118,7 +118,7 @@ pub(crate) async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
         http.stop().await;
         // Any partner call that is still running after this has exceeded its deadline.
         let _drained = timeout(DRAIN_TIMEOUT + Duration::from_secs(1), &mut partners).await;
-        shipping.finish(FLUSH_TIMEOUT).await;
+        backup.finish(FLUSH_TIMEOUT).await;
         if !tracer.flush(FLUSH_TIMEOUT).await {
             tracing::warn!("some spans were not exported because the collector timed out");
         }
@@ -145,7 +145,7 @@ struct Running {
     stopping: watch::Sender<bool>,
     tracer: Tracer,
     /// Continuously copies the log to the backup store.
-    shipping: Arc<BackupService>,
+    backup: Arc<BackupService>,
     /// The embedded shop, while it runs.
     shop: watch::Receiver<Option<onsale_shop::Server>>,
 }
@@ -176,7 +176,7 @@ impl Running {
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
         let apple_expires_s = settings.partners.wallets.signer.as_ref().and_then(|it| it.expires_s());
-        let started = restrict_copies();
+        let started_cluster = restrict_copies();
         let Engine {
             sales,
             router,
@@ -189,14 +189,14 @@ impl Running {
             waits: wait_times,
             shedder,
             partners,
-            going_down: close_streams,
+            close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
         founding::forget_request(&config.node.data_dir);
         fence::replace_predecessor(&config, &cluster, Arc::clone(&components.halt)).await?;
         let store = store.map(|it| crate::backup_keys::of_node(it, &config.backup, Arc::clone(&router) as _));
         fence::name_witness(&config, &cluster, store.as_ref(), &master_file);
-        started.get_or_init(|| cluster.clone());
+        started_cluster.get_or_init(|| cluster.clone());
 
         // From here on, use the cluster's clock. Start tracing and backups.
         let wall = Arc::clone(cluster.clock());
@@ -204,7 +204,7 @@ impl Running {
         export_traces(&config, &tracer)?;
         logs.export_spans_to(&tracer);
         let data_dir = &config.node.data_dir;
-        let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
+        let backup = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
         spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), data_dir.clone()));
 
         // Start notifications, load shedding and feature flags.
@@ -239,8 +239,12 @@ impl Running {
         let feed = index_feed(&config, &sales, risk_scorer)?;
         let index = start_index(&config, &components, &cluster, &sales, feed, &registry)?;
         let forecasts = start_forecasts(&config, &components, &cluster, &registry)?;
-        let source =
-            monitoring::Source { sales, cluster: cluster.clone(), book: Arc::clone(&forecasts), waits: wait_times };
+        let source = monitoring::Source {
+            sales,
+            cluster: cluster.clone(),
+            forecasts: Arc::clone(&forecasts),
+            waits: wait_times,
+        };
         start_monitoring(&config, &components, source, &is_stopping, &registry)?;
 
         // Start the admin service, its tasks for data retention and schedules, and the HTTP API.
@@ -263,8 +267,8 @@ impl Running {
             tracer: tracer.clone(),
         }));
         admin.customers.start_customers();
-        admin.platform.manage_backup(&shipping);
-        spawn(Arc::clone(&admin.platform).run_audit_checkpoints(Arc::clone(&shipping)));
+        admin.platform.manage_backup(&backup);
+        spawn(Arc::clone(&admin.platform).run_audit_checkpoints(Arc::clone(&backup)));
         spawn(Arc::clone(&admin.platform).report_on_sales());
         spawn(Arc::clone(&admin.node).run_pending_audit_records());
         spawn(Arc::clone(&admin.customers).run_retention());
@@ -320,7 +324,7 @@ impl Running {
             close_streams,
             stopping,
             tracer,
-            shipping,
+            backup,
             shop,
         })
     }
@@ -334,15 +338,16 @@ fn restrict_copies() -> Arc<OnceLock<Cluster>> {
     started
 }
 
+/// Starts the automatic rehearsals of on-sales, and gives them the node's settings as text.
 fn watch_on_sales(config: &Config, admin: &Arc<Subjects>) -> anyhow::Result<()> {
     let shop = &config.shop;
-    let rehearsed = serde_json::to_string(&(
+    let rehearsed_settings = serde_json::to_string(&(
         (&shop.public_url, &shop.trusted_proxies, &shop.secrets),
         (&config.payment, &config.notifications, &config.backup),
         config.http.metrics_need_key,
     ))?;
     let language = std::env::var("ONSALE_PROBLEM_LANGUAGE").unwrap_or_default();
-    admin.platform.watch_on_sales(rehearsed, !shop.public_url.is_empty(), language);
+    admin.platform.watch_on_sales(rehearsed_settings, !shop.public_url.is_empty(), language);
     Ok(())
 }
 
@@ -371,7 +376,7 @@ fn start_tls(config: &Config, components: &Components, registry: &Registry) -> a
         directory: directory.clone(),
         server: (!certificate.as_os_str().is_empty()).then(|| (certificate.clone(), key.clone())),
         node: config.node.id,
-        takes_plain: *allow_plaintext,
+        allows_plaintext: *allow_plaintext,
     };
     let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
@@ -458,8 +463,8 @@ fn start_forecasts(
         forecast::ClosingTimes { cluster: cluster.clone(), wall: Arc::clone(&components.wall) },
         forecast::ForecastMetrics::new(registry)?,
     );
-    let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
-    lanes.run_behind("forecast", niceness, Box::pin(worker));
+    let (workers, niceness) = (&components.workers, config.node.background_niceness);
+    workers.run_low_priority("forecast", niceness, Box::pin(worker));
     Ok(store)
 }
 
@@ -503,14 +508,14 @@ fn start_index(
     let cluster = cluster.clone();
     let source = SaleActors { sales: Arc::clone(sales), ready: move || cluster.ready() };
     let dir = config.node.data_dir.join("index");
-    let (lanes, niceness) = (&components.lanes, config.node.background_niceness);
+    let (workers, niceness) = (&components.workers, config.node.background_niceness);
     let index = Index::start(
         onsale_index::Config { rows_per_s_max: config.index.rows_per_s_max },
         Box::new(SledOpener::new(&dir, config.index.cache_mib)),
         Arc::new(source),
         feed,
         IndexMetrics::new(registry)?,
-        |worker| lanes.run_behind("index", niceness, Box::pin(worker)),
+        |worker| workers.run_low_priority("index", niceness, Box::pin(worker)),
     );
     Ok(Some(index))
 }
@@ -537,8 +542,8 @@ async fn bootstrap_node(config: Config, cluster: Cluster, admin: Arc<Subjects>) 
 /// Stops a node that would serve the network without TLS, serve the shop on the console's host, or miss WeChat Pay's
 /// refunds. Only the cluster map knows whether the installation could do so before an upgrade, so this waits for it.
 async fn require_safe_settings(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
-    let keyless = config.payment.providers.iter().find(|it| it.misses_refund_notices() && it.is_public());
-    if !config.lacks_tls() && !config.has_shared_host() && keyless.is_none() {
+    let without_refund_key = config.payment.providers.iter().find(|it| it.misses_refund_notices() && it.is_public());
+    if !config.lacks_tls() && !config.has_shared_host() && without_refund_key.is_none() {
         return Ok(());
     }
     while !cluster.ready() {
@@ -550,7 +555,7 @@ async fn require_safe_settings(config: &Config, cluster: &Cluster) -> anyhow::Re
              shop. Give each a host name of its own"
         );
     }
-    if let Some(provider) = keyless.filter(|_| !cluster.map().keeps(KeptDefault::NoRefundNotices)) {
+    if let Some(provider) = without_refund_key.filter(|_| !cluster.map().keeps(KeptDefault::NoRefundNotices)) {
         bail!(
             "payment.providers: the account {} needs api_v2_key, or tickets that are refunded on the merchant platform \
              would admit until the next day. Set that key on WeChat Pay's merchant platform, and enter it",

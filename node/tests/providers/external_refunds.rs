@@ -1,8 +1,8 @@
 //! Tests money that moves at a provider without a request from Onsale: dashboard refunds, reversals and disputes.
 //!
-//! `new_client(env, 0)` is a fresh provider client with an unshifted clock. Its `hear` parses a webhook, and `Stands`
-//! carries the payment's current status. A charge lists Onsale's refunds in `refunds` and all others in `outside`. In
-//! the mock, `quirk` selects a special behaviour, and `settled` is the amount for which a dispute was settled.
+//! `new_client(env, 0)` is a fresh provider client with an unshifted clock. A charge lists Onsale's refunds in
+//! `refunds` and all others in `outside`. In the mock, `quirk` selects a special behaviour, and `settled` is the amount
+//! for which a dispute was settled.
 
 use onsale_payments::account::wire::Message;
 use onsale_payments::account::{Failure, RefundRequest, WebhookEvent};
@@ -22,8 +22,8 @@ pub fn paid_order(name: &str) -> (TestEnv, RefundRequest) {
 }
 
 fn charge_from(env: &TestEnv, webhook: &Message) -> Charge {
-    match new_client(env, 0).hear(webhook) {
-        Ok(WebhookEvent::Stands(mut status)) => status.charges.remove(0),
+    match new_client(env, 0).read_webhook(webhook) {
+        Ok(WebhookEvent::Status(mut status)) => status.charges.remove(0),
         other => panic!("{}: {other:?}", env.config.name),
     }
 }
@@ -131,14 +131,14 @@ fn paypal_reversal_counts_if_the_api_confirms_it() {
         assert_eq!(charge_from(&env, &webhook).remaining_amount(), 0);
     }
     env.server.store().refunds.clear();
-    assert!(new_client(&env, 0).hear(&webhook).is_err());
+    assert!(new_client(&env, 0).read_webhook(&webhook).is_err());
 }
 
 #[test]
 fn paypal_dispute_about_an_unknown_transaction_is_ignored() {
     let (env, _) = paid_order("paypal");
     env.server.store().quirk = "knows no captures";
-    assert_eq!(new_client(&env, 0).hear(&paypal_dispute(&env)), Ok(WebhookEvent::Nothing));
+    assert_eq!(new_client(&env, 0).read_webhook(&paypal_dispute(&env)), Ok(WebhookEvent::Nothing));
 }
 
 #[test]
@@ -152,17 +152,17 @@ fn wechat_pay_notice_of_a_platform_refund_is_confirmed_by_a_query() {
     };
     let (env, _) = paid_order("wechatpay");
     let account = new_client(&env, 0);
-    assert!(account.hear(&notice(ENCRYPTED)).is_err());
+    assert!(account.read_webhook(&notice(ENCRYPTED)).is_err());
     refund_in_dashboard(&env, 10_000);
     assert_eq!(charge_from(&env, &notice(ENCRYPTED)).remaining_amount(), 0);
     assert!(account.receipt(&notice(ENCRYPTED)).1.contains("SUCCESS"));
-    assert!(matches!(account.hear(&notice(&"A".repeat(64))), Err(Failure::Signature(_))));
+    assert!(matches!(account.read_webhook(&notice(&"A".repeat(64))), Err(Failure::Signature(_))));
 }
 
 #[test]
 fn unknown_status_of_a_payment_is_not_taken_for_unpaid() {
     let (env, refund) = paid_order("wechatpay");
     env.server.store().quirk = "new status";
-    let result = new_client(&env, 0).ask(&refund.terms);
+    let result = new_client(&env, 0).poll(&refund.terms);
     assert!(matches!(&result, Err(Failure::Blocked(reason)) if reason.contains("FROZEN")), "{result:?}");
 }

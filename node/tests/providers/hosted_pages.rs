@@ -1,6 +1,6 @@
 //! Tests the details that Onsale sends to a provider's hosted payment page, and how it finds that payment again.
 //!
-//! `PaymentTerms` are a payment's ID and amount. A provider client's `ask` polls a payment, and `hear` parses a webhook.
+//! `PaymentTerms` are a payment's ID and amount. A provider client's `poll` polls a payment, and `read_webhook` parses a webhook.
 //! `charge_of` asserts that exactly one charge was reported. A mock's `quirk` selects a special behaviour.
 
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ fn concert() -> Purchase {
         email: "ada@example.org".into(),
         descriptor: "Arena".into(),
         is_instant_only: true,
-        phone: None,
+        mobile_ip: None,
     }
 }
 
@@ -102,15 +102,15 @@ fn polling_stripe_from_another_node_creates_nothing_and_lists_once() {
         visit(&env, terms, &concert());
     }
     let leader = new_client(&env, 0);
-    assert!(open.iter().all(|terms| leader.ask(terms).unwrap().is_open));
+    assert!(open.iter().all(|terms| leader.poll(terms).unwrap().is_open));
     // All 120 payments were found in two pages of one listing.
     assert_eq!(env.server.store().listings, 2);
 
     let late = env.terms(5_000, "EUR");
-    assert!(leader.ask(&late).unwrap().is_open);
+    assert!(leader.poll(&late).unwrap().is_open);
     assert_eq!(env.server.store().creations, 120);
     assert!(env.pay(&visit(&env, &late, &concert())));
-    assert_eq!(leader.ask(&late).unwrap().charges.len(), 1);
+    assert_eq!(leader.poll(&late).unwrap().charges.len(), 1);
 }
 
 #[test]
@@ -134,14 +134,14 @@ fn stripe_connect_takes_and_returns_the_fee_and_ignores_other_accounts() {
             store.connected = other;
             let webhook = stripe::event(&store, stripe::session(&store, 0));
             drop(store);
-            assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
+            assert_eq!(new_client(&env, 0).read_webhook(&webhook), Ok(WebhookEvent::Nothing));
         }
     }
 }
 
 #[test]
 fn phone_gets_the_mobile_product_where_that_is_possible() {
-    let on_phone = Purchase { phone: Some([127, 0, 0, 9].into()), ..concert() };
+    let on_phone = Purchase { mobile_ip: Some([127, 0, 0, 9].into()), ..concert() };
     for (name, expected) in [("alipay", "QUICK_WAP_WAY"), ("wechatpay", "127.0.0.9")] {
         let env = TestEnv::new(name);
         let terms = env.terms(5_000, "CNY");

@@ -113,15 +113,15 @@ fn paypal_refund_counts_despite_a_mistyped_merchant_id() {
     let env = with_setting("paypal", "merchant_id", "SANDBOX1");
     env.buy(&env.terms(5_000, "EUR"));
     let refund = env.server.store().refund_in_dashboard(0, 5_000);
-    let event = new_client(&env, 0).hear(&env.server.refund_webhook(refund).unwrap());
-    assert!(matches!(&event, Ok(WebhookEvent::Stands(it)) if it.charges[0].remaining_amount() == 0), "{event:?}");
+    let event = new_client(&env, 0).read_webhook(&env.server.refund_webhook(refund).unwrap());
+    assert!(matches!(&event, Ok(WebhookEvent::Status(it)) if it.charges[0].remaining_amount() == 0), "{event:?}");
 }
 
 #[test]
 fn wrong_decryption_key_is_not_taken_for_a_forgery() {
     let env = with_setting("wechatpay", "api_v3_key", &"X".repeat(32));
     env.buy(&env.terms(5_000, "CNY"));
-    let event = new_client(&env, 0).hear(&env.webhook());
+    let event = new_client(&env, 0).read_webhook(&env.webhook());
     assert!(matches!(&event, Err(Failure::Blocked(it)) if it.contains("API v3 key")), "{event:?}");
 }
 
@@ -130,10 +130,10 @@ fn webhook_of_another_mode_or_product_is_ignored() {
     let env = with_setting("stripe", "secret_key", "sk_live_mock");
     env.server.store().quirk = "test mode";
     let webhook = stripe::event(&env.server.store(), json!({ "object": "charge", "id": "ch_000000" }));
-    assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
+    assert_eq!(new_client(&env, 0).read_webhook(&webhook), Ok(WebhookEvent::Nothing));
 
     let env = TestEnv::new("paypal");
     env.server.store().quirk = "knows no captures";
     let webhook = paypal::event(&env.server.store(), "PAYMENT.CAPTURE.COMPLETED", "capture", json!({ "id": "OTHER" }));
-    assert_eq!(new_client(&env, 0).hear(&webhook), Ok(WebhookEvent::Nothing));
+    assert_eq!(new_client(&env, 0).read_webhook(&webhook), Ok(WebhookEvent::Nothing));
 }

@@ -120,7 +120,7 @@ fn dispute_webhook_reports_the_current_state() {
             ),
         };
         let result = env.runtime.block_on(env.provider().live_account().unwrap().parse_webhook(webhook));
-        let Ok((WebhookEvent::Stands(status), _)) = result else { panic!("{result:?}") };
+        let Ok((WebhookEvent::Status(status), _)) = result else { panic!("{result:?}") };
         let dispute = status.charges[0].dispute;
         let actual = dispute.map(|it| (it.state, it.fee));
         assert_eq!(actual, expected, "{name} {quirk}");

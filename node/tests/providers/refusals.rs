@@ -1,7 +1,6 @@
 //! Tests how the provider adapters classify errors, refused payments and payments that are still processing.
 //!
-//! `new_client(env, hours)` is a fresh adapter whose clock is that far ahead. Its `ask` polls a payment, and `hear`
-//! parses a webhook, where `Stands` carries the payment's current status.
+//! `new_client(env, hours)` is a fresh adapter whose clock is that far ahead.
 
 use onsale_payments::account::{AccountConfig, Failure, NextAction, WebhookEvent};
 use onsale_payments::sandbox::RefundState;
@@ -87,12 +86,12 @@ fn refused_paypal_capture_ends_the_payment_or_sends_the_buyer_back() {
         let page = account.begin(&terms, 0, &Default::default(), None).unwrap();
         assert!(env.pay(&page));
         env.server.store().refusal = Some((422, issue));
-        let status = account.ask(&terms).unwrap();
+        let status = account.poll(&terms).unwrap();
         assert_eq!(status.is_open, goes_back, "{issue}");
         if goes_back {
             assert_eq!(account.begin(&terms, 0, &Default::default(), None), Ok(page));
             env.server.store().refusal = None;
-            assert_eq!(account.ask(&terms).unwrap().charges.len(), 1);
+            assert_eq!(account.poll(&terms).unwrap().charges.len(), 1);
         } else {
             assert!(status.refusal.unwrap().contains(issue));
         }
@@ -109,8 +108,8 @@ fn processing_payment_stays_open_until_it_clears_or_fails() {
         env.server.store().quirk = "slow";
         assert!(env.pay(&env.begin(&terms).unwrap()));
         let (account, days_later) = (new_client(&env, 0), new_client(&env, 72));
-        assert!(account.ask(&terms).unwrap().is_processing, "{name}");
-        assert!(days_later.ask(&terms).unwrap().is_open, "{name}");
+        assert!(account.poll(&terms).unwrap().is_processing, "{name}");
+        assert!(days_later.poll(&terms).unwrap().is_open, "{name}");
         let webhook = env.webhook();
         for state in [State::Processing, State::Failed, State::Paid] {
             env.server.store().trades[0].state = state;
@@ -124,7 +123,7 @@ fn processing_payment_stays_open_until_it_clears_or_fails() {
             if name == "stripe" {
                 assert_eq!(days_later.close(&terms).unwrap(), status);
             }
-            assert_eq!(account.hear(&webhook), Ok(WebhookEvent::Stands(status)));
+            assert_eq!(account.read_webhook(&webhook), Ok(WebhookEvent::Status(status)));
         }
     }
 }

@@ -124,7 +124,7 @@ impl TestEnv {
 
     fn poll_or_close(&self, terms: &PaymentTerms, should_close: bool) -> Option<Vec<Record>> {
         let task =
-            PaymentTask::Ask { order: OrderId(terms.id.order), provider: self.provider().name, is_over: should_close };
+            PaymentTask::Poll { order: OrderId(terms.id.order), provider: self.provider().name, is_over: should_close };
         self.run_task(terms, task)
     }
 
@@ -176,7 +176,7 @@ impl TestEnv {
         let parsed = account.map(|it| self.runtime.block_on(it.parse_webhook(webhook.clone())));
         let (payment, commands) = match parsed {
             // A webhook has either the payment's current status, or a buyer's approval, which a poll then captures.
-            Some(Ok((WebhookEvent::Stands(status), _))) => provider.commands(&status).unwrap(),
+            Some(Ok((WebhookEvent::Status(status), _))) => provider.commands(&status).unwrap(),
             Some(Ok((WebhookEvent::Approved(payment), _))) if payment == terms.id => {
                 return self.poll(terms);
             }

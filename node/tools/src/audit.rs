@@ -82,10 +82,10 @@ fn check_replica(
         findings,
     );
     // The seat bitmaps must agree with the orders.
-    if seats != replica.sold_in_planes {
-        findings.oversold += seats.abs_diff(replica.sold_in_planes);
+    if seats != replica.marked_sold {
+        findings.oversold += seats.abs_diff(replica.marked_sold);
         findings.report(|| {
-            format!("node {node} marks {} seats as sold, but its orders contain {seats}", replica.sold_in_planes)
+            format!("node {node} marks {} seats as sold, but its orders contain {seats}", replica.marked_sold)
         });
     }
     for order in confirmed {

@@ -14,6 +14,7 @@ use crate::local::{LocalCluster, Profile, Settings};
 
 mod baseline;
 mod books;
+mod buyer;
 mod client;
 mod customers;
 mod gate;
@@ -200,13 +201,13 @@ impl Args {
     }
 
     fn threads(&self) -> usize {
-        let processors = std::thread::available_parallelism().map_or(1, usize::from);
-        let share = (processors / self.nodes as usize).clamp(1, 2);
+        let share = (cores() / self.nodes as usize).clamp(1, 2);
         self.threads.map_or(share, |threads| threads as usize)
     }
 
     fn settings(&self) -> anyhow::Result<Settings> {
         let mut settings = Settings::for_current_exe(self.nodes as usize, self.profile)?;
+        settings.data.clone_from(&self.data);
         settings.base.node.threads = self.threads();
         settings.base.cluster.sale_groups = self.groups;
         settings.base.shedding.automatic = self.shed;
@@ -233,7 +234,7 @@ impl Args {
     fn check(&self) -> anyhow::Result<()> {
         let has_own_driver =
             matches!(self.workload, Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop);
-        let workload = self.workload.name();
+        let workload = self.workload;
         let options = [("--tls", self.tls), ("--mode client", self.mode == Mode::Client), ("--shed", self.shed)];
         if has_own_driver && let Some((option, _)) = options.iter().find(|(_, is_set)| *is_set) {
             bail!("{option} is not supported by the {workload} workload");
@@ -244,10 +245,9 @@ impl Args {
         let max = self.workload.concurrency_max();
         if self.concurrency() > max {
             bail!(
-                "--concurrency {} is too high: the {} workload has enough seats for {max} \
+                "--concurrency {} is too high: the {workload} workload has enough seats for {max} \
                  concurrent operations",
                 self.concurrency(),
-                self.workload.name(),
             );
         }
         let per_session = self.concurrency().div_ceil(self.sessions() as u32);
@@ -285,11 +285,9 @@ impl Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     // Read first: --json may name the same file.
-    let baseline = args.against.as_ref().map(|file| Baseline::read(file, args.workload.name())).transpose()?;
+    let baseline = args.against.as_ref().map(|file| Baseline::read(file, &args.workload.to_string())).transpose()?;
     args.check()?;
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
-    let (mut text, mut json) = runtime.block_on(async {
+    let Output { mut text, mut json } = crate::runtime()?.block_on(async {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -303,16 +301,26 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     // The text goes to stderr, so that scripts can read the JSON from stdout.
     eprint!("{text}");
-    match &args.json {
-        Some(file) if file.as_os_str() == "-" => println!("{json}"),
-        Some(file) => std::fs::write(file, json + "\n").with_context(|| format!("cannot write {}", file.display()))?,
-        None => {}
-    }
-    Ok(())
+    crate::write_json(args.json.as_deref(), json)
 }
 
-/// Runs the workload, and returns its report as text and as JSON.
-async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
+/// A workload's report in both forms.
+struct Output {
+    text: String,
+    json: String,
+}
+
+impl Output {
+    fn new(text: String, results: &impl serde::Serialize) -> anyhow::Result<Output> {
+        Ok(Output { text, json: serde_json::to_string_pretty(results)? })
+    }
+}
+
+fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
+}
+
+async fn run_workload(args: &Args) -> anyhow::Result<Output> {
     if let Some(count) = args.books {
         return books::run(args, count).await;
     }
@@ -325,28 +333,17 @@ async fn run_workload(args: &Args) -> anyhow::Result<(String, String)> {
     if let Some(count) = args.slots {
         return shop::slots::run(args, count).await;
     }
-    if args.workload == Workload::Queue {
-        let report = queue::run(args).await?;
-        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
+    match args.workload {
+        Workload::Queue => queue::run(args).await,
+        Workload::Page => page::run(args).await,
+        Workload::Shop => shop::run(args).await,
+        Workload::Gate => gate::run(args).await,
+        _ => run_sales_workload(args).await,
     }
-    if args.workload == Workload::Page {
-        let report = page::run(args).await?;
-        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
-    }
-    if args.workload == Workload::Shop {
-        return shop::run(args).await;
-    }
-    if args.workload == Workload::Gate {
-        let report = gate::run(args).await?;
-        return Ok((report.text(), serde_json::to_string_pretty(&report)?));
-    }
-    let report = run_sales_workload(args).await?;
-    Ok((report.text(), serde_json::to_string_pretty(&report)?))
 }
 
-async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
+async fn run_sales_workload(args: &Args) -> anyhow::Result<Output> {
     let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
     if args.overload.is_some() {
         // Size the sale's queue so that the normal load fits with room to spare, but the multiplied load fills it.
         let sale = &mut settings.base.sale;
@@ -362,7 +359,7 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
             ..TlsConfig::default()
         };
     }
-    eprintln!("starting {} nodes, workload {}", args.nodes, args.workload.name());
+    eprintln!("starting {} nodes, workload {}", args.nodes, args.workload);
     let local = LocalCluster::start_async(settings).await?;
     let mut fixture = setup::prepare(&local, args).await?;
     let mut reports = Vec::new();
@@ -385,7 +382,8 @@ async fn run_sales_workload(args: &Args) -> anyhow::Result<Report> {
         }
         reports.push(report);
     }
-    Ok(Report::median(reports))
+    let report = Report::median(reports);
+    Output::new(report.text(), &report)
 }
 
 #[cfg(test)]

@@ -1,16 +1,14 @@
 //! `onsale simulate-crowd`: estimates the share of an event's tickets that touts (scalpers) get under each setting.
 //!
 //! The same crowd is simulated in virtual time under each setting. The defaults, the sale, the waiting room, admission,
-//! the limits per inbox and risk scoring are the product's own code. Fans, touts and their sign-ins are modelled in
-//! `people` and `screening`.
+//! the limits per email address and risk scoring are the product's own code. Fans, touts and their sign-ins are
+//! modelled in `people` and `screening`.
 
 mod people;
 mod report;
 mod screening;
 mod setting;
 mod simulation;
-
-use std::io::Write as _;
 
 use people::Crowd;
 use setting::Setting;
@@ -33,13 +31,10 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             setting: setting.name,
             at_once: simulate(&crowd, &setting, Tactic::AtOnce, runs)?,
             lying_low: simulate(&crowd, &setting, Tactic::LieLow, runs)?,
-            with_inboxes: simulate(&crowd, &setting, Tactic::FakeInboxes, runs)?,
+            with_emails: simulate(&crowd, &setting, Tactic::FakeEmails, runs)?,
         });
     }
-    match std::io::stdout().write_all(report::write(&crowd, &rows).as_bytes()) {
-        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        result => Ok(result?),
-    }
+    crate::print(&report::write(&crowd, &rows))
 }
 
 /// Sums the results of several runs with one setting. A given run has the same fans under all settings.

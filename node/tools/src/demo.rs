@@ -114,18 +114,17 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     {
         std::fs::File::create(file).with_context(|| format!("--json: cannot write {}", file.display()))?;
     }
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
-    runtime.block_on(async {
+    crate::runtime()?.block_on(async {
         let (report, cluster) = tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
             sold = sell_out(&args, &venue) => sold?,
         };
-        print_report(&args, &report)?;
+        eprint!("{}", report.text());
+        crate::write_json(args.json.as_deref(), report.json())?;
         let backed_up = tokio::select! {
-        _ = tokio::signal::ctrl_c() => bail!("interrupted"),
-        caught_up = backup::catch_up(&args, "--set hold_ttl=600") => caught_up,
+            _ = tokio::signal::ctrl_c() => bail!("interrupted"),
+            caught_up = backup::catch_up(&args, "--set hold_ttl=600") => caught_up,
         };
         if args.keep {
             // From here on, Ctrl-C is the normal way to exit.
@@ -139,23 +138,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 }
 
 async fn sell_out(args: &Args, venue: &Venue) -> anyhow::Result<(Report, DemoCluster)> {
+    Scenario::prepare(settings(args)?, args, venue).await?.sell(args).await
+}
+
+fn settings(args: &Args) -> anyhow::Result<Settings> {
     let mut settings = Settings::for_current_exe(NODES, args.profile)?;
     settings.data.clone_from(&args.data);
     backup::configure(args, &mut settings)?;
-    let scenario = Scenario::prepare(settings, args, venue).await?;
-    scenario.sell(args).await
-}
-
-fn print_report(args: &Args, report: &Report) -> anyhow::Result<()> {
-    eprint!("{}", report.text());
-    match &args.json {
-        Some(file) if file.as_os_str() == "-" => println!("{}", report.json()),
-        Some(file) => {
-            std::fs::write(file, report.json() + "\n").with_context(|| format!("cannot write {}", file.display()))?
-        }
-        None => {}
-    }
-    Ok(())
+    Ok(settings)
 }
 
 /// Waits for Ctrl-C with the cluster up.

@@ -19,3 +19,30 @@ pub mod local;
 pub mod replay;
 pub mod sandbox;
 pub mod sandbox_captcha;
+
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::Context as _;
+
+fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")
+}
+
+/// Like `print!`, but ignores a closed pipe.
+fn print(text: &str) -> anyhow::Result<()> {
+    match std::io::stdout().write_all(text.as_bytes()) {
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        result => Ok(result?),
+    }
+}
+
+/// Writes to the file that `--json` names, where `-` is standard output.
+fn write_json(file: Option<&Path>, json: String) -> anyhow::Result<()> {
+    match file {
+        Some(file) if file.as_os_str() == "-" => println!("{json}"),
+        Some(file) => std::fs::write(file, json + "\n").with_context(|| format!("cannot write {}", file.display()))?,
+        None => {}
+    }
+    Ok(())
+}

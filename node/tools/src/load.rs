@@ -1,4 +1,5 @@
-//! Buyers and visitors for the demo, the benchmark and the tests. `onsale-client` retries their calls and fails over.
+//! The calls of simulated buyers and visitors, for the demo, the benchmark and the tests.
+//! `onsale-client` retries them and fails over.
 //!
 //! The benchmark also has bare drivers, which it compares with that library. [`packed`] encodes and decodes the layouts
 //! of `session.proto` independently of the server, so that each side checks the other.
@@ -17,6 +18,7 @@ pub mod connect;
 pub mod counter;
 pub mod http;
 pub mod keys;
+pub mod latencies;
 pub mod packed;
 pub mod payment_stream;
 pub mod payments;

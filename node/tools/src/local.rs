@@ -141,6 +141,18 @@ impl LocalCluster {
         Ok(local)
     }
 
+    /// Starts the nodes and a sandbox payment provider. See `Provider::start` for `fault_rate`.
+    pub(crate) async fn start_with_provider(
+        mut settings: Settings,
+        fault_rate: f64,
+    ) -> anyhow::Result<(LocalCluster, provider::RunningProvider)> {
+        let provider = provider::Provider::new()?;
+        provider.configure(&mut settings.base);
+        let local = LocalCluster::start_async(settings).await?;
+        let provider = provider.start(&local.executable, &local, fault_rate)?;
+        Ok((local, provider))
+    }
+
     fn launch(settings: Settings) -> anyhow::Result<LocalCluster> {
         let (dir, temporary) = match &settings.data {
             Some(dir) => {
@@ -360,6 +372,10 @@ impl LocalCluster {
         self.nodes.iter().map(|node| node.process.as_ref().map(usage).unwrap_or_default()).collect()
     }
 
+    pub(crate) fn cpu(&self) -> Duration {
+        self.usage().iter().map(|usage| usage.cpu).sum()
+    }
+
     fn add_node(&mut self, id: u64) -> anyhow::Result<()> {
         // Nodes that are not running have not bound their ports, so those ports look free and must be excluded.
         let uses_port = |node: &Node, port: u16| {
@@ -435,12 +451,8 @@ impl LocalCluster {
             return String::new();
         };
         let lines: Vec<&str> = text.lines().rev().take(LOG_TAIL_LINES).collect();
-        let mut tail = format!("; last lines of {}:", log.display());
-        for line in lines.iter().rev() {
-            tail.push_str("\n  ");
-            tail.push_str(line);
-        }
-        tail
+        let tail: String = lines.iter().rev().flat_map(|line| ["\n  ", *line]).collect();
+        format!("; last lines of {}:{tail}", log.display())
     }
 }
 

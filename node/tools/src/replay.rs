@@ -27,13 +27,13 @@ mod tally;
 mod text;
 mod what_if;
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 
 use self::settings::{SCENARIOS_MAX, ScenarioSpec};
 use self::study::Study;
+use crate::print;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = format!(
@@ -87,16 +87,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         write(file, serde_json::to_string_pretty(&study)? + "\n")?;
     }
     if let Some(file) = &args.html {
-        write(file, page::write(&study, &source.log.last_plan().0))?;
+        write(file, page::write(&study, &source.log.last_plan().venue))?;
     }
     Ok(())
-}
-
-fn print(text: &str) -> anyhow::Result<()> {
-    match std::io::stdout().write_all(text.as_bytes()) {
-        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
-        result => Ok(result?),
-    }
 }
 
 #[cfg(test)]

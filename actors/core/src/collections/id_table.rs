@@ -1,7 +1,7 @@
 //! A map from a 128-bit ID to a record, built from a slab and a seeded hash index. It stores holds, orders and buyers.
 //!
 //! A record keeps its slot until it is removed, and slots are reused. No decision may depend on slot order, because a
-//! restored sale fills the slots differently. The `prefetch` methods only prefetch memory.
+//! restored sale fills the slots differently.
 
 use core::hint::black_box;
 

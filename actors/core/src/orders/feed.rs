@@ -11,7 +11,8 @@ use crate::ids::OrderId;
 /// The bits of a word below its tag.
 const VALUE_MASK: u32 = 0x0fff_ffff;
 
-/// What a word in the list of changes stands for. Each has an order's number, except for the arguments that follow it.
+/// The top four bits of a word in the list of changes. The other bits are an order's number, or an `Argument` of the
+/// change before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub enum FeedTag {
@@ -67,10 +68,6 @@ pub struct FeedState {
 }
 
 impl Feed {
-    pub fn epoch(&self) -> u32 {
-        self.epoch
-    }
-
     pub fn word(&self, at: u32) -> Option<(FeedTag, u32)> {
         split(*self.changes.get(at as usize)?)
     }
@@ -134,9 +131,7 @@ impl Orders {
             split(*word).is_some_and(|(tag, value)| tag == FeedTag::Argument || (value as usize) < self.len())
         });
         self.feed.epoch = epoch;
-        for number in changes {
-            self.feed.changes.push(number);
-        }
+        changes.into_iter().for_each(|word| self.feed.changes.push(word));
         is_valid
     }
 }

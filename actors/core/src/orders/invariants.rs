@@ -1,4 +1,4 @@
-//! Checks the invariants of prices and discount usage by recounting them. See `crate::invariants`.
+//! Checks the invariants of prices and discount usage by recounting them.
 //!
 //! `claim` takes an invariant's name, whether it holds, and details for the report. A *place* is one ticket.
 
@@ -14,17 +14,14 @@ use crate::violation::InvariantReporter;
 impl Orders {
     pub fn check(&self, seating: &Seating, claim: &mut InvariantReporter<'_>) {
         let Some(prices) = self.prices() else { return };
-        let counts_match =
-            |places: Option<u32>, tickets: usize| places.is_some_and(|places| places as usize == tickets);
         for (id, price) in prices.hold_prices() {
-            let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
-            let is_valid = counts_match(places, price.tickets.len());
+            let tickets = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats) as usize);
+            let is_valid = tickets == Some(price.tickets.len());
             claim("a hold has a price for each place", is_valid, format!("{id:?} {price:?}"));
         }
         for (id, price) in prices.order_prices() {
             let sold = self.get(id).and_then(|record| seating.sold(record.sold));
-            let places = sold.map(|sold| seating.tickets_in(&sold.seats));
-            let is_valid = counts_match(places, price.tickets.len());
+            let is_valid = sold.map(|sold| seating.tickets_in(&sold.seats) as usize) == Some(price.tickets.len());
             claim("an order has a price for each place", is_valid, format!("{id:?} {price:?}"));
         }
         let records = &self.records;

@@ -147,8 +147,8 @@ impl Payment {
 
     /// Returns when a deal without a hold has to be paid. Other payments end with their hold.
     pub fn deal_ends_ms(&self) -> Option<u64> {
-        let unheld = self.deal.as_ref().filter(|deal| !deal.has_hold());
-        unheld.map(|_| self.asked_at_ms.saturating_add(Deal::PAYING_MS))
+        let lacks_hold = self.deal.as_ref().is_some_and(|deal| !deal.has_hold());
+        lacks_hold.then(|| self.asked_at_ms.saturating_add(Deal::PAYING_MS))
     }
 
     /// Returns whether it pays for a season ticket, a basket or an exchange between dates. Such a charge may precede
@@ -376,8 +376,8 @@ impl Payments {
         let mut all = Vec::from_iter(self.all().cloned());
         all.sort_unstable_by_key(|payment| payment.order);
         for mut payment in all {
-            let is_practice = ends_transfers && payment.provider.is(Payment::BANK_TRANSFER);
-            let is_simulated = (is_practice || payment.provider.is(Payment::TEST_PROVIDER))
+            let is_test_transfer = ends_transfers && payment.provider.is(Payment::BANK_TRANSFER);
+            let is_simulated = (is_test_transfer || payment.provider.is(Payment::TEST_PROVIDER))
                 && payment.charges.iter().all(|it| it.elsewhere.is_none());
             if !is_simulated || payment.spans_events() {
                 payment.lapsed = None;
@@ -404,7 +404,6 @@ impl Payments {
         });
     }
 
-    /// Decides what to do with a charge.
     pub(super) fn classify(&self, order: OrderId, name: &ChargeName, money: Money) -> Result<ChargeMatch, Rejection> {
         let Some(payment) = self.get(order) else {
             self.check_capacity()?;

@@ -3,10 +3,10 @@
 use crate::price::{Audience, List};
 use crate::promo_codes::UNLIMITED;
 
-/// Weights estimate bytes of memory. They affect replicated decisions, so they must not depend on `size_of`.
-const ITEM_WEIGHT: usize = 256;
-const TEXT_WEIGHT: usize = 24;
-const NUMBER_WEIGHT: usize = 16;
+/// Estimates of memory. They affect replicated decisions, so they must not depend on `size_of`.
+const ITEM_BYTES: usize = 256;
+const TEXT_BYTES: usize = 24;
+const NUMBER_BYTES: usize = 16;
 
 /// An immutable version of a price list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +14,13 @@ pub struct PriceList {
     pub list: List,
     /// The source file, verbatim.
     pub source: String,
+}
+
+/// The total size of a sale's stored versions.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ListsSize {
+    pub rules: usize,
+    pub source_bytes: usize,
 }
 
 impl PriceList {
@@ -51,8 +58,8 @@ impl PriceList {
 
     pub(super) fn size_bytes(&self) -> usize {
         let code_counts = self.audiences().map(|it| it.codes.len());
-        let codes = code_counts.map(|count| count.saturating_mul(TEXT_WEIGHT));
-        let table = self.list.prices.iter().map(|row| row.len().saturating_mul(NUMBER_WEIGHT));
+        let codes = code_counts.map(|count| count.saturating_mul(TEXT_BYTES));
+        let table = self.list.prices.iter().map(|row| row.len().saturating_mul(NUMBER_BYTES));
         let rest = [self.source.len(), self.abridged_size_bytes()];
         codes.chain(table).chain(rest).sum()
     }
@@ -73,9 +80,9 @@ impl PriceList {
         // The price list itself counts as one item, and each ID in `lists` takes two bytes.
         let items = [1, types.len(), fees.len(), terms.rules().len()];
         texts
-            .map(|text| text.len().saturating_add(TEXT_WEIGHT))
+            .map(|text| text.len().saturating_add(TEXT_BYTES))
             .chain(lists.map(|list| list.len().saturating_mul(2)))
-            .chain(items.map(|count| count.saturating_mul(ITEM_WEIGHT)))
+            .chain(items.map(|count| count.saturating_mul(ITEM_BYTES)))
             .sum()
     }
 
@@ -85,10 +92,9 @@ impl PriceList {
         types.chain(self.list.limits.iter().map(|rule| &rule.audience))
     }
 
-    /// Returns whether the list fits alongside stored versions with this number of rules and source bytes.
-    pub(super) fn fits_beside(&self, (rules, bytes): (usize, usize)) -> bool {
-        rules.saturating_add(self.list.limits.len()) <= usize::from(u16::MAX)
-            && bytes.saturating_add(self.source.len()) <= SOURCES_MAX
+    pub(super) fn fits_beside(&self, stored: ListsSize) -> bool {
+        stored.rules.saturating_add(self.list.limits.len()) <= usize::from(u16::MAX)
+            && stored.source_bytes.saturating_add(self.source.len()) <= SOURCES_MAX
     }
 }
 

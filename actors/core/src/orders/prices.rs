@@ -11,9 +11,9 @@ mod history;
 mod late_payment;
 mod of_orders;
 mod rejections;
-pub(crate) mod remainder;
+mod remainder;
 mod shared;
-pub(crate) mod usage;
+mod usage;
 
 use std::sync::Arc;
 
@@ -26,6 +26,7 @@ use crate::collections::prefetch::CacheLines;
 use crate::collections::{IdTable, RecentCache, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
 use crate::orders::payments::Currency;
+use crate::orders::price_list::ListsSize;
 use crate::orders::{Money, PriceList};
 use crate::price::{
     Basket, List, Price, PriceLocation, PricedTicket, PricingError, PurchaseOptions, RuleStock, Scratch, Step,
@@ -99,7 +100,7 @@ impl NewPrice {
         Arc::make_mut(&mut self.0).reorder(places);
     }
 
-    /// Drops the promo codes, which version 2 of the replicated log's format cannot store.
+    /// Drops the promo codes, which log level 2 cannot store.
     pub fn clear_codes(&mut self) {
         if !self.0.codes.is_empty() {
             Arc::make_mut(&mut self.0).codes = EnteredCodes::default();
@@ -176,9 +177,8 @@ impl Prices {
             }
             indexes.push(u16::try_from(index).unwrap_or(u16::MAX));
         }
-        let mut prices = list.list.prices.iter().flatten();
         self.versions.push(Version {
-            sells_all: prices.all(Option::is_some),
+            sells_all: list.list.prices.iter().flatten().all(Option::is_some),
             limited_rules: cache::LimitedRule::from_list(&list.list),
             currency: Money::new(&list.list.currency, 0).currency,
             stored: list,
@@ -188,8 +188,8 @@ impl Prices {
     }
 
     /// Replaces unused versions with tombstones, so that version numbers stay the same.
-    pub(crate) fn drop_unused(&mut self, lapsed: &[u32], owners: &BuyerLookup<'_>) {
-        let used = self.used_versions(lapsed);
+    pub(crate) fn drop_unused(&mut self, expired_holds: &[u32], owners: &BuyerLookup<'_>) {
+        let used = self.used_versions(expired_holds);
         let tombstone = Arc::new(PriceList::tombstone());
         self.usage.clear();
         let versions = core::mem::take(&mut self.versions);
@@ -201,13 +201,13 @@ impl Prices {
         self.recount(owners);
     }
 
-    /// Returns for each version whether a hold, an order or a possible late payment (`lapsed`) uses it.
-    fn used_versions(&self, lapsed: &[u32]) -> Vec<bool> {
+    /// Returns for each version whether a hold, an order or an expired hold that may still be paid uses it.
+    fn used_versions(&self, expired_holds: &[u32]) -> Vec<bool> {
         let mut used = vec![false; self.versions.len()];
         let of_orders = self.order_prices.iter().map(|(_, price)| price);
         let prices = self.hold_prices.iter().chain(of_orders);
         let versions = prices.map(|price| price.version);
-        for version in versions.chain(lapsed.iter().copied()) {
+        for version in versions.chain(expired_holds.iter().copied()) {
             if let Some(used) = used.get_mut((version as usize).wrapping_sub(1)) {
                 *used = true;
             }
@@ -216,13 +216,15 @@ impl Prices {
     }
 
     /// Works like `size`, but skips unused versions. The number of rules is an upper bound.
-    pub(crate) fn size_of_used(&self, lapsed: &[u32]) -> (usize, usize) {
-        let used = self.versions.iter().zip(self.used_versions(lapsed));
-        let used = used.filter(|(_, used)| *used);
-        used.fold((0, 0), |(rules, bytes), (version, _)| {
-            let PriceList { list, source } = &*version.stored;
-            (rules.saturating_add(list.limits.len()), bytes.saturating_add(source.len()))
-        })
+    pub(crate) fn size_of_used(&self, expired_holds: &[u32]) -> ListsSize {
+        let mut size = ListsSize::default();
+        for (version, is_used) in self.versions.iter().zip(self.used_versions(expired_holds)) {
+            if is_used {
+                size.rules = size.rules.saturating_add(version.stored.list.limits.len());
+                size.source_bytes = size.source_bytes.saturating_add(version.stored.source.len());
+            }
+        }
+        size
     }
 
     /// Returns whether a hold or an order has a price.
@@ -230,10 +232,9 @@ impl Prices {
         !self.hold_prices.is_empty() || !self.order_prices.is_empty()
     }
 
-    /// Returns the number of distinct rules in all versions, and the bytes of their source files.
-    pub(crate) fn size(&self) -> (usize, usize) {
+    pub(crate) fn size(&self) -> ListsSize {
         let sources = self.versions.iter().map(|it| it.stored.source.len());
-        (self.usage.len(), sources.fold(0, usize::saturating_add))
+        ListsSize { rules: self.usage.len(), source_bytes: sources.fold(0, usize::saturating_add) }
     }
 
     /// Returns the current version number, counted from 1.
@@ -371,7 +372,7 @@ impl Prices {
             self.settle_codes(Arc::make_mut(&mut price), None);
             self.shared.note_hold(hold);
         }
-        self.count(&price, Some(buyer), true);
+        self.add_usage(&price, Some(buyer));
         // Save memory by reusing an equal recent price, unless this one has more owners than this hold and the cache.
         if Arc::strong_count(&price) <= 2 {
             match self.recent.find(|stored| *stored == price) {
@@ -386,7 +387,7 @@ impl Prices {
     pub fn release(&mut self, hold: HoldId, buyer: Buyer) -> Option<Arc<Price>> {
         let price = self.hold_prices.remove(hold.0)?;
         if !planted(Bug::BudgetLost) {
-            self.count(&price, Some(buyer), false);
+            self.remove_usage(&price, Some(buyer));
         }
         Some(price)
     }
@@ -416,27 +417,27 @@ impl Prices {
         self.count_stock(price.version, Some(buyer), &price.discounts, &mut stock);
         self.restrict_to_granted(&price, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);
-        let rest = list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
+        let repriced = list.map(|list| list.price_remaining(&price, remaining, channel, &stock, add_ons));
         self.stock = stock;
-        match rest {
-            Some(rest) if rest.total > price.total => {
-                Err(Rejection::PriceAboveMaximum { total: u64::try_from(rest.total).unwrap_or(0) })
+        match repriced {
+            Some(new) if new.total > price.total => {
+                Err(Rejection::PriceAboveMaximum { total: u64::try_from(new.total).unwrap_or(0) })
             }
-            rest => Ok(rest.map(NewPrice::new)),
+            _ => Ok(repriced.map(NewPrice::new)),
         }
     }
 
     /// Replaces a hold's price with that of its remaining tickets.
-    pub fn shrink_hold(&mut self, rest: NewPrice, hold: HoldId, buyer: Buyer) {
+    pub fn shrink_hold(&mut self, price: NewPrice, hold: HoldId, buyer: Buyer) {
         self.release(hold, buyer);
-        self.reserve(rest, hold, buyer);
+        self.reserve(price, hold, buyer);
     }
 
     /// Releases a cancelled order's discounts, for the rules that offer them to other buyers again.
     pub fn cancel(&mut self, sold: SoldNumber, buyer: Option<Buyer>) {
         if let Some(price) = self.order_price(sold).cloned() {
             let reopened = self.released_on_cancel(&price);
-            self.count(&reopened, buyer, false);
+            self.remove_usage(&reopened, buyer);
         }
     }
 
@@ -487,15 +488,12 @@ impl Prices {
             return false;
         };
         let list = &stored.list;
-        let tickets = price.tickets.len();
-        let mut paid = price.tickets.iter();
-        let mut off = price.discounts.iter();
-        paid.all(|paid| usize::from(paid.kind) < list.types.len())
-            && off.all(|off| usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets)
-            && price.discounts.is_sorted_by_key(|off| (off.rule, off.ticket))
+        let (rules, tickets) = (list.limits.len(), price.tickets.len());
+        price.tickets.iter().all(|ticket| usize::from(ticket.kind) < list.types.len())
+            && price.discounts.iter().all(|it| usize::from(it.rule) < rules && usize::from(it.ticket) < tickets)
+            && price.discounts.is_sorted_by_key(|it| (it.rule, it.ticket))
     }
 
-    /// Prefetches the index entry of a hold's price.
     #[inline]
     pub fn prefetch_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
         self.hold_prices.prefetch_id(hold.0, lines);

@@ -62,7 +62,8 @@ pub(super) struct Pricing<'a> {
     skips: [Skip; RULES_MAX],
 }
 
-pub(super) fn bit(rule: u8) -> u64 {
+/// Returns the mask that contains only this rule.
+pub(crate) fn bit(rule: u8) -> u64 {
     1_u64.wrapping_shl(rule.into())
 }
 
@@ -129,7 +130,8 @@ impl Rule {
     }
 
     fn names_type(&self, kind: u16) -> bool {
-        self.types.contains(&kind) || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|it| it.0 == kind))
+        self.types.contains(&kind)
+            || matches!(&self.kind, Kind::Bundle { of, .. } if of.iter().any(|(it, _)| *it == kind))
     }
 }
 
@@ -197,12 +199,12 @@ impl Terms {
         discounts.clear();
         if pricing.active != 0 {
             pricing.load(context, tickets, &mut items);
-            pricing.apply(&mut items, &mut |off| discounts.push(off));
+            pricing.apply(&mut items, &mut |it| discounts.push(it));
         }
-        discounts.sort_unstable_by_key(|off| (off.rule, off.ticket));
+        discounts.sort_unstable_by_key(|it| (it.rule, it.ticket));
         let mut by_rule = discounts.chunk_by(|a, b| a.rule == b.rule).peekable();
         for ((rule, _), why) in self.rules_in_mask(u64::MAX).zip(pricing.skips) {
-            let is_next = |all: &&[AppliedDiscount]| all.first().is_some_and(|off| off.rule == rule);
+            let is_next = |all: &&[AppliedDiscount]| all.first().is_some_and(|it| it.rule == rule);
             let Some(all) = by_rule.next_if(is_next) else {
                 on_step(Step::Skipped { rule, why });
                 continue;

@@ -39,7 +39,7 @@ pub struct FeeLine<'a> {
 }
 
 impl Fee {
-    /// Returns whether it uses a setting that needs version 3 of the replicated log's commands.
+    /// Returns whether it uses a setting that needs log level 3.
     pub fn has_level_3_keys(&self) -> bool {
         self.share_ppm > 0 || !self.types.is_empty() || self.on_free_tickets || self.by_post
     }
@@ -91,7 +91,7 @@ impl List {
         }
         // Compute the share as the price that remains after the opposite discount, so that it is rounded like a price.
         // Example: for a fee of 3% on 1000, 97% off is 970, which leaves 30.
-        let rest = self.terms.percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
-        Some(fixed.unwrap_or(0).saturating_add(base.saturating_sub(rest)))
+        let complement = self.terms.percent_off(base, WHOLE_PPM.saturating_sub(fee.share_ppm));
+        Some(fixed.unwrap_or(0).saturating_add(base.saturating_sub(complement)))
     }
 }

@@ -35,7 +35,7 @@ pub struct Order<'a> {
 /// A candidate group's saving over its ungrouped tickets, and the discount from its own rule.
 pub(super) struct Estimate {
     pub saving: i64,
-    pub off: i64,
+    pub discount: i64,
 }
 
 impl Order<'_> {
@@ -106,9 +106,9 @@ impl Pricing<'_> {
                 let members = Vec::from_iter(members.map(|item| usize::from(item.index)));
                 // Keep the group if it saves money, and its discount fits into the rule's remaining budget.
                 let estimate = self.try_group(order, &members, waived);
-                if estimate.saving > 0 && estimate.off <= budget {
+                if estimate.saving > 0 && estimate.discount <= budget {
                     saving = saving.saturating_add(estimate.saving);
-                    budget = budget.saturating_sub(estimate.off);
+                    budget = budget.saturating_sub(estimate.discount);
                     grouped.extend_from_slice(&members);
                     groups.push(Group { members, waived });
                 }
@@ -132,15 +132,16 @@ impl Pricing<'_> {
 
     /// Returns copies of some tickets with the prices that these rules leave.
     pub(super) fn items_after(&mut self, order: &Order<'_>, members: &[usize], rules: u64) -> Vec<Item> {
-        self.simulate(order, members, rules).0
+        let (items, _) = self.simulate(order, members, rules);
+        items
     }
 
     pub(super) fn try_group(&mut self, order: &Order<'_>, members: &[usize], waived: u64) -> Estimate {
-        let (items, off) = self.simulate(order, members, !waived);
+        let (items, discount) = self.simulate(order, members, !waived);
         let alone = members.iter().filter_map(|at| order.alone.get(*at));
         let alone = sum(alone.copied());
         let saving = alone.saturating_sub(sum(items.iter().map(|item| item.price)));
-        Estimate { saving, off }
+        Estimate { saving, discount }
     }
 
     /// Applies rules to copies of some tickets. Returns the copies, and the discount from group-forming rules.
@@ -151,9 +152,9 @@ impl Pricing<'_> {
         let cost = visits.saturating_mul(VISIT_COST);
         self.effort = self.effort.saturating_sub(cost);
         let (grouping, mut discount) = (self.grouping, 0_i64);
-        self.apply_rules(&mut items, rules, &mut |off| {
-            if grouping & bit(off.rule) != 0 {
-                discount = discount.saturating_add(off.amount);
+        self.apply_rules(&mut items, rules, &mut |applied| {
+            if grouping & bit(applied.rule) != 0 {
+                discount = discount.saturating_add(applied.amount);
             }
         });
         (items, discount)

@@ -185,7 +185,7 @@ impl List {
         }
     }
 
-    /// Returns the lowest log level (version of the replicated log's format) that can hold the list.
+    /// Returns the lowest log level that can hold the list.
     pub fn level(&self) -> u32 {
         if self.presale_until_ms > 0 {
             Feature::Presale.level()
@@ -210,16 +210,14 @@ impl List {
         let types = self.types.len();
         let is_amount = |amount: &i64| (0..=AMOUNT_MAX).contains(amount);
         let is_tax = |tax_ppm: u32| tax_ppm <= WHOLE_PPM;
-        let mut prices = self.prices.iter();
-        let mut rules = self.terms.rules().iter();
         let is_type = |kind: &u16| usize::from(*kind) < types;
         (1..=TYPES_MAX).contains(&types)
             && self.prices.len() <= CATEGORIES_MAX
             && self.fees.len() <= FEES_MAX
             && self.fees.iter().all(|fee| fee.is_valid(types))
-            && prices.all(|row| row.len() == types && row.iter().flatten().all(is_amount))
+            && self.prices.iter().all(|row| row.len() == types && row.iter().flatten().all(is_amount))
             && self.limits.len() == self.terms.rules().len()
-            && rules.all(|rule| {
+            && self.terms.rules().iter().all(|rule| {
                 let bundled = match &rule.kind {
                     Kind::Bundle { of, .. } => of.as_slice(),
                     _ => &[],
@@ -346,8 +344,7 @@ impl List {
         }
         let fees = self.fee_lines(&price.tickets, channel);
         fees.for_each(|line| taxed.push((line.amount, line.fee.tax_ppm)));
-        let amounts = taxed.iter().map(|(amount, _)| *amount);
-        let sum = amounts.fold(0, i64::saturating_add);
+        let sum = taxed.iter().map(|(amount, _)| *amount).fold(0, i64::saturating_add);
         price.tax = self.tax(&taxed);
         price.total = if self.taxes.included { sum } else { sum.saturating_add(price.tax) };
     }

@@ -26,9 +26,9 @@ impl List {
             return best;
         }
         let is_waived = self.waives_fees(price, channel);
-        let all_tickets = sum(price.tickets.iter().map(|paid| paid.price));
-        let others = price.tickets.iter().filter(|paid| !paid.marks.is_underpaid);
-        let others = sum(others.map(|paid| paid.price));
+        let all_tickets = sum(price.tickets.iter().map(|it| it.price));
+        let others = price.tickets.iter().filter(|it| !it.marks.is_underpaid);
+        let others = sum(others.map(|it| it.price));
         // Search for the lowest sum of ticket prices whose total, with fees and tax, still reaches `funds`.
         let (mut low, mut high) = (0, all_tickets);
         while low < high {

@@ -62,18 +62,19 @@ impl Terms {
 impl Pricing<'_> {
     /// Sets each ticket's `offer` and returns their sum, which is positive. Sorts the tickets.
     pub(super) fn offer(&mut self, rule_index: u8, rule: &Rule, items: &mut [Item], budget: i64) -> Result<i64, Skip> {
-        let counted = items.iter().filter(|item| item.counted_by & bit(rule_index) != 0);
-        let count = counted.count();
+        let count = items.iter().filter(|item| item.counted_by & bit(rule_index) != 0).count();
         items.sort_unstable_by_key(|item| (item.rank(), item.index));
         items.iter_mut().for_each(|item| item.offer = None);
         let (terms, stock) = (self.terms, self.inputs.stock_of(rule_index));
         let is_matching = |item: &Item| item.matches & bit(rule_index) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
         let discount_to = |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
-        let most = rule.tickets_per_use.map_or(usize::MAX, usize::from);
+        let tickets_max = rule.tickets_per_use.map_or(usize::MAX, usize::from);
         match rule.kind {
-            Kind::Percent { off_ppm } => percent(terms, matching.take(most), off_ppm),
-            Kind::Set { price } => matching.take(most).for_each(|item| item.offer = Some(discount_to(item, price))),
+            Kind::Percent { off_ppm } => percent(terms, matching.take(tickets_max), off_ppm),
+            Kind::Set { price } => {
+                matching.take(tickets_max).for_each(|item| item.offer = Some(discount_to(item, price)))
+            }
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it, even if it has since sold out.
                 let is_remainder = self.inputs.is_remainder;
@@ -82,13 +83,13 @@ impl Pricing<'_> {
                     return Err(Skip::Budget);
                 }
                 let entitled = matching.filter(|item| !is_remainder || item.prior_rules & bit(rule_index) != 0);
-                for item in entitled.take(most.min(left as usize)) {
+                for item in entitled.take(tickets_max.min(left as usize)) {
                     item.offer = Some(discount_to(item, price));
                 }
             }
             Kind::Cheapest { group, take, off_ppm } => {
                 let members = matching.filter(|item| item.counted_by & bit(rule_index) != 0);
-                cheapest(terms, members.take(most).collect(), group, take, off_ppm, budget)?;
+                cheapest(terms, members.take(tickets_max).collect(), group, take, off_ppm, budget)?;
             }
             Kind::Amount { off } => {
                 // As a group offer, the amount repeats for every `min_count` tickets. Otherwise it applies once.
@@ -108,7 +109,7 @@ impl Pricing<'_> {
             }
             Kind::Bundle { price, .. } => {
                 let mut groups = rule.groups(rule_index, items);
-                groups.truncate(most.checked_div(groups.first().map_or(0, Vec::len)).unwrap_or(0));
+                groups.truncate(tickets_max.checked_div(groups.first().map_or(0, Vec::len)).unwrap_or(0));
                 self.bundle(groups, price, items, budget)?;
             }
         }
@@ -144,7 +145,7 @@ impl Pricing<'_> {
     /// Divides a discount among the chosen tickets by price. A second pass gives what the floor blocked to the others.
     fn spread(&mut self, mut amount: i64, chosen: &[usize], items: &mut [Item]) {
         let terms = self.terms;
-        let Scratch { weights, rests, shares, .. } = self.scratch;
+        let Scratch { weights, remainders, shares, .. } = self.scratch;
         let room = |item: &Item| (terms.cap_discount(item, i64::MAX)).saturating_sub(item.offer.unwrap_or(0));
         for by_price in [true, false] {
             let steps = amount.checked_div(terms.step).unwrap_or(0);
@@ -154,7 +155,7 @@ impl Pricing<'_> {
             let tickets = chosen.iter().filter_map(|at| items.get(*at));
             weights.clear();
             weights.extend(tickets.map(|item| if by_price { item.price } else { room(item) }));
-            share(steps, weights, rests, shares);
+            share(steps, weights, remainders, shares);
             for (at, steps) in chosen.iter().zip(shares.iter()) {
                 if let Some(item) = items.get_mut(*at) {
                     let more = steps.saturating_mul(terms.step).min(room(item));

@@ -1,8 +1,6 @@
-//! The discounts of a price list that was set before `Feature::CorrectedPrices`.
-//!
-//! `level_2` in a name means version 2 of the replicated log's rules, whose results this code preserves.
+//! The discounts of a price list that was set before `Feature::CorrectedPrices`. They replay as at log level 2.
 
-use crate::price::{Kind, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step, Terms, Ticket, share};
+use crate::price::{Kind, RULES_MAX, Rule, RuleInputs, Scratch, Skip, Step, Terms, Ticket, bit, share};
 
 impl Terms {
     /// Applies the rules in order, and reports every step.
@@ -18,7 +16,7 @@ impl Terms {
             let result = self.evaluate_rule(number, rule, inputs, tickets, scratch);
             if rule.best_of.is_none() {
                 match result {
-                    Ok(_) => self.apply_at_level_2(number, tickets, &scratch.off, &mut on_step),
+                    Ok(_) => self.apply_at_level_2(number, tickets, &scratch.amounts, &mut on_step),
                     Err(why) => on_step(Step::Skipped { rule: number, why }),
                 }
                 continue;
@@ -26,7 +24,7 @@ impl Terms {
             // Rules in one best-of group all start from the same prices, and only the largest discount applies. `best`
             // is that discount with its rule's number, and `scratch.best` keeps its amounts per ticket.
             let mut best = result.ok().map(|sum| (sum, number));
-            core::mem::swap(&mut scratch.off, &mut scratch.best);
+            core::mem::swap(&mut scratch.amounts, &mut scratch.best);
             let mut skipped = [None; RULES_MAX];
             let mut note_skip = |number: u8, why: Option<Skip>| {
                 if let Some(slot) = skipped.get_mut(usize::from(number)) {
@@ -40,7 +38,7 @@ impl Terms {
                 match self.evaluate_rule(number, rule, inputs, tickets, scratch) {
                     Ok(sum) if best.is_none_or(|(max, _)| sum > max) => {
                         best = Some((sum, number));
-                        core::mem::swap(&mut scratch.off, &mut scratch.best);
+                        core::mem::swap(&mut scratch.amounts, &mut scratch.best);
                     }
                     Ok(_) => {}
                     Err(why) => note_skip(number, Some(why)),
@@ -60,15 +58,14 @@ impl Terms {
     }
 
     /// Subtracts a rule's discount from each ticket, down to the minimum price.
-    fn apply_at_level_2(&self, rule: u8, tickets: &mut [Ticket], off: &[i64], on_step: &mut impl FnMut(Step)) {
+    fn apply_at_level_2(&self, rule: u8, tickets: &mut [Ticket], amounts: &[i64], on_step: &mut impl FnMut(Step)) {
         let mut has_changed = false;
-        for ((at, ticket), off) in (0_u16..).zip(tickets).zip(off) {
+        for ((at, ticket), amount) in (0_u16..).zip(tickets).zip(amounts) {
             let max = ticket.price.saturating_sub(self.floor()).max(0);
-            let amount = (*off).min(max);
+            let amount = max.min(*amount);
             if amount > 0 {
                 ticket.price = ticket.price.saturating_sub(amount);
-                // Bit `n` records that rule `n` has discounted this ticket.
-                ticket.rules |= 1_u64.wrapping_shl(rule.into());
+                ticket.rules |= bit(rule);
                 has_changed = true;
                 on_step(Step::Off { rule, ticket: at, amount });
             }
@@ -78,7 +75,7 @@ impl Terms {
         }
     }
 
-    /// Fills `scratch.off` with the rule's discount on each ticket, and returns the sum.
+    /// Fills `scratch.amounts` with the rule's discount on each ticket, and returns the sum.
     fn evaluate_rule(
         &self,
         number: u8,
@@ -87,9 +84,9 @@ impl Terms {
         tickets: &[Ticket],
         scratch: &mut Scratch,
     ) -> Result<i64, Skip> {
-        let Scratch { off, order: indexes, rests: remainders, weights, shares, .. } = scratch;
-        off.clear();
-        off.resize(tickets.len(), 0);
+        let Scratch { amounts, order: indexes, remainders, weights, shares, .. } = scratch;
+        amounts.clear();
+        amounts.resize(tickets.len(), 0);
         // First check the rule's conditions, then compute the discount for its kind, and finally check its budget.
         rule.check_open(number, inputs)?;
         // The stock is what remains of the rule's budget, uses and early-bird tier.
@@ -113,19 +110,18 @@ impl Terms {
         if total < rule.min_total {
             return Err(Skip::MinTotal);
         }
-        // The eligible tickets with their indexes in the order.
         let indexed = || (0_u16..).zip(tickets).filter(|(_, ticket)| is_eligible(ticket));
-        let mut set_off = |at: u16, amount: i64| {
-            if let Some(off) = off.get_mut(usize::from(at)) {
-                *off = amount.max(0);
+        let mut set_amount = |at: u16, amount: i64| {
+            if let Some(slot) = amounts.get_mut(usize::from(at)) {
+                *slot = amount.max(0);
             }
         };
         match &rule.kind {
             Kind::Percent { off_ppm } => {
-                indexed().for_each(|(at, ticket)| set_off(at, self.percent_off(ticket.price, *off_ppm)));
+                indexed().for_each(|(at, ticket)| set_amount(at, self.percent_off(ticket.price, *off_ppm)));
             }
             Kind::Set { price } => {
-                indexed().for_each(|(at, ticket)| set_off(at, ticket.price.saturating_sub(*price)));
+                indexed().for_each(|(at, ticket)| set_amount(at, ticket.price.saturating_sub(*price)));
             }
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it if they had it, even if it is sold
@@ -135,11 +131,11 @@ impl Terms {
                 if left == 0 {
                     return Err(Skip::Budget);
                 }
-                let had_rule = |ticket: &Ticket| ticket.rules.wrapping_shr(number.into()) & 1 == 1;
+                let had_rule = |ticket: &Ticket| ticket.rules & bit(number) != 0;
                 let pricier =
                     indexed().filter(|(_, ticket)| ticket.price > *price && (!inputs.is_remainder || had_rule(ticket)));
                 for (at, ticket) in pricier.take(left) {
-                    set_off(at, ticket.price.saturating_sub(*price));
+                    set_amount(at, ticket.price.saturating_sub(*price));
                 }
             }
             Kind::Cheapest { group, take: per_group, off_ppm } => {
@@ -151,7 +147,7 @@ impl Terms {
                 indexes.sort_by_key(price);
                 let reduced = groups.saturating_mul(usize::from(*per_group));
                 for at in indexes.iter().take(reduced) {
-                    set_off(*at, self.percent_off(price(at), *off_ppm));
+                    set_amount(*at, self.percent_off(price(at), *off_ppm));
                 }
             }
             Kind::Amount { off } => {
@@ -166,7 +162,7 @@ impl Terms {
                 weights.clear();
                 weights.extend(indexed().map(|(_, ticket)| ticket.price));
                 share(amount, weights, remainders, shares);
-                indexed().zip(shares.iter()).for_each(|((at, _), share)| set_off(at, *share));
+                indexed().zip(shares.iter()).for_each(|((at, _), share)| set_amount(at, *share));
             }
             Kind::Bundle { of: contents, price } => {
                 // Fill one bundle with the first tickets of each type, and divide its saving among them by price.
@@ -183,16 +179,16 @@ impl Terms {
                 let prices = chosen.iter().filter_map(|at| tickets.get(usize::from(*at)));
                 weights.clear();
                 weights.extend(prices.map(|ticket| ticket.price));
-                let whole: i64 = weights.iter().fold(0, |sum, weight| sum.saturating_add(*weight));
+                let whole = weights.iter().copied().fold(0, i64::saturating_add);
                 let amount = whole.saturating_sub(*price).max(0);
                 if amount == 0 {
                     return check_budget(stock.budget, 0);
                 }
                 share(amount, weights, remainders, shares);
-                chosen.iter().zip(shares.iter()).for_each(|(at, share)| set_off(*at, *share));
+                chosen.iter().zip(shares.iter()).for_each(|(at, share)| set_amount(*at, *share));
             }
         }
-        let sum = off.iter().fold(0_i64, |sum, off| sum.saturating_add(*off));
+        let sum = amounts.iter().copied().fold(0, i64::saturating_add);
         check_budget(stock.budget, sum)
     }
 }

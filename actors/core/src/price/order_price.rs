@@ -5,7 +5,8 @@ use core::cmp::Reverse;
 use std::borrow::Cow;
 
 use super::{
-    AMOUNT_MAX, List, PricingError, PurchaseOptions, RuleInputs, RuleStock, Scratch, Step, Ticket, TicketFlags,
+    AMOUNT_MAX, List, PricingError, PurchaseOptions, RuleInputs, RuleStock, Scratch, Skip, Step, Ticket, TicketFlags,
+    bit,
 };
 use crate::ids::ChannelId;
 use crate::promo_codes::shared::Allowance;
@@ -86,10 +87,10 @@ pub fn apply_fare(list_price: i64, fare: u16) -> i64 {
 impl Price {
     /// Returns each ticket's list price, before discounts.
     pub fn list_prices(&self) -> Vec<i64> {
-        let mut listed: Vec<i64> = self.tickets.iter().map(|paid| paid.price).collect();
-        for off in &self.discounts {
-            if let Some(price) = listed.get_mut(usize::from(off.ticket)) {
-                *price = price.saturating_add(off.amount);
+        let mut listed: Vec<i64> = self.tickets.iter().map(|priced| priced.price).collect();
+        for discount in &self.discounts {
+            if let Some(price) = listed.get_mut(usize::from(discount.ticket)) {
+                *price = price.saturating_add(discount.amount);
             }
         }
         listed
@@ -98,9 +99,9 @@ impl Price {
     /// Returns the discounts of each ticket.
     pub fn discounts_by_ticket(&self) -> Vec<Vec<AppliedDiscount>> {
         let mut by_ticket = vec![Vec::new(); self.tickets.len()];
-        for off in &self.discounts {
-            if let Some(discounts) = by_ticket.get_mut(usize::from(off.ticket)) {
-                discounts.push(*off);
+        for discount in &self.discounts {
+            if let Some(discounts) = by_ticket.get_mut(usize::from(discount.ticket)) {
+                discounts.push(*discount);
             }
         }
         by_ticket
@@ -116,11 +117,11 @@ impl Price {
                 *index = to;
             }
         }
-        for off in &mut self.discounts {
-            let new_index = new_indexes.get(usize::from(off.ticket));
-            off.ticket = new_index.copied().unwrap_or(0);
+        for discount in &mut self.discounts {
+            let new_index = new_indexes.get(usize::from(discount.ticket));
+            discount.ticket = new_index.copied().unwrap_or(0);
         }
-        self.discounts.sort_by_key(|off| (off.rule, off.ticket));
+        self.discounts.sort_by_key(|it| (it.rule, it.ticket));
         self.tickets = tickets;
     }
 }
@@ -171,9 +172,7 @@ impl List {
         let inputs = RuleInputs { now_ms, eligible_rules: price.eligible_rules, stock: &stock, is_remainder: false };
         self.apply_discounts(&mut price, tickets, &inputs, add_ons, scratch, &mut |step| {
             on_step(match step {
-                Step::Skipped { rule, .. } if ended & super::discount::bit(rule) != 0 => {
-                    Step::Skipped { rule, why: super::Skip::Time }
-                }
+                Step::Skipped { rule, .. } if ended & bit(rule) != 0 => Step::Skipped { rule, why: Skip::Time },
                 _ => codes.explain(step, self),
             })
         });
@@ -195,24 +194,20 @@ impl List {
     ) -> Price {
         // For each ticket, a bit for each rule that discounted it.
         let mut rules = vec![0_u64; price.tickets.len()];
-        for off in &price.discounts {
-            if let Some(rules) = rules.get_mut(usize::from(off.ticket)) {
-                *rules |= 1_u64.wrapping_shl(off.rule.into());
+        for discount in &price.discounts {
+            if let Some(rules) = rules.get_mut(usize::from(discount.ticket)) {
+                *rules |= bit(discount.rule);
             }
         }
-        let listed = price.list_prices();
-        let all = remaining.iter().zip(&price.tickets);
-        let all = all.zip(listed.iter().zip(&rules));
-        let tickets = all
-            .filter(|((section, _), _)| section.is_some())
-            .map(|((section, paid), (price, rules))| Ticket {
-                kind: paid.kind,
-                section: *section,
-                price: *price,
-                rules: *rules,
-            })
-            .collect();
-        let mut rest = Price {
+        let mut tickets = Vec::new();
+        for (((&section, ticket), price), rules) in
+            remaining.iter().zip(&price.tickets).zip(price.list_prices()).zip(rules)
+        {
+            if section.is_some() {
+                tickets.push(Ticket { kind: ticket.kind, section, price, rules });
+            }
+        }
+        let mut repriced = Price {
             version: price.version,
             at_ms: price.at_ms,
             codes: price.codes.clone(),
@@ -222,10 +217,10 @@ impl List {
         let inputs =
             RuleInputs { now_ms: price.at_ms, eligible_rules: price.eligible_rules, stock, is_remainder: true };
         let scratch = &mut Scratch::default();
-        self.apply_discounts(&mut rest, tickets, &inputs, add_ons, scratch, &mut |_| {});
-        rest.set_by_post(price.is_by_post());
-        self.recompute_totals(&mut rest, channel);
-        rest
+        self.apply_discounts(&mut repriced, tickets, &inputs, add_ons, scratch, &mut |_| {});
+        repriced.set_by_post(price.is_by_post());
+        self.recompute_totals(&mut repriced, channel);
+        repriced
     }
 
     /// Applies the discount rules. They see the most expensive tickets first, so the price does not depend on the order
@@ -252,24 +247,24 @@ impl List {
             (indexes, tickets) = sorted.into_iter().unzip();
         }
         let original_index = |at: u16| indexes.get(usize::from(at)).copied().unwrap_or(at);
-        let off = &mut price.discounts;
+        let discounts = &mut price.discounts;
         let context = self.context(add_ons);
         // Record each discount, and report it with the ticket's index from before the sort.
         self.terms.price_in(inputs, &context, &mut tickets, scratch, |step| {
             on_step(match step {
                 Step::Off { rule, ticket, amount } => {
                     let ticket = original_index(ticket);
-                    off.push(AppliedDiscount { rule, ticket, amount });
+                    discounts.push(AppliedDiscount { rule, ticket, amount });
                     Step::Off { rule, ticket, amount }
                 }
                 Step::Skipped { .. } => step,
             });
         });
-        off.sort_by_key(|off| (off.rule, off.ticket));
+        discounts.sort_by_key(|it| (it.rule, it.ticket));
         price.tickets = vec![PricedTicket::new(0, 0); tickets.len()];
         for (at, ticket) in (0_u16..).zip(&tickets) {
-            if let Some(paid) = price.tickets.get_mut(usize::from(original_index(at))) {
-                (paid.kind, paid.price) = (ticket.kind, ticket.price);
+            if let Some(priced) = price.tickets.get_mut(usize::from(original_index(at))) {
+                (priced.kind, priced.price) = (ticket.kind, ticket.price);
             }
         }
     }

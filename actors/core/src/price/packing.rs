@@ -188,7 +188,7 @@ impl Packing<'_, '_> {
             let (estimate, waived) = estimates.max_by_key(|(estimate, _)| estimate.saving)?;
             if estimate.saving > 0 {
                 let choice = self.add_choice(pattern, waived, estimate.saving);
-                costs.insert(choice.variable, self.steps(estimate.off));
+                costs.insert(choice.variable, self.steps(estimate.discount));
                 offer.cores.push(choice);
             }
         }

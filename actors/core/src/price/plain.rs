@@ -14,9 +14,9 @@ pub fn prorate(amount: i64, part: i64, whole: i64) -> i64 {
 impl List {
     /// Returns each ticket's price and tax rate.
     pub fn prices_with_tax_rates(&self, price: &Price) -> Vec<(i64, u32)> {
-        let with_rate = |paid: &PricedTicket| {
-            let kind = self.types.get(usize::from(paid.kind));
-            (paid.price, kind.map_or(0, |kind| kind.tax_ppm))
+        let with_rate = |priced: &PricedTicket| {
+            let kind = self.types.get(usize::from(priced.kind));
+            (priced.price, kind.map_or(0, |kind| kind.tax_ppm))
         };
         price.tickets.iter().map(with_rate).collect()
     }
@@ -47,23 +47,23 @@ impl List {
         let all = price.tickets.iter().zip(price.discounts_by_ticket());
         let subset = all.zip(selected).filter(|(_, selected)| selected.is_some());
         let (mut tickets, mut discounts) = (Vec::new(), Vec::new());
-        for (ticket, ((paid, applied), _)) in (0..=u16::MAX).zip(subset) {
-            tickets.push(*paid);
+        for (ticket, ((priced, applied), _)) in (0..=u16::MAX).zip(subset) {
+            tickets.push(*priced);
             // A discount refers to its ticket by index, so give it the ticket's index in the subset.
             let renumber = |discount: AppliedDiscount| AppliedDiscount { ticket, ..discount };
             discounts.extend(applied.into_iter().map(renumber));
         }
         discounts.sort_by_key(|discount| (discount.rule, discount.ticket));
-        let mut rest = Price {
+        let mut subset_price = Price {
             eligible_rules: price.eligible_rules,
             codes: price.codes.clone(),
             discounts,
             ..self.price_without_fees(price.version, price.at_ms, tickets)
         };
         if !self.waives_fees(price, channel) {
-            self.recompute_totals(&mut rest, channel);
+            self.recompute_totals(&mut subset_price, channel);
         }
-        rest
+        subset_price
     }
 
     /// Returns whether a fixed fee, the minimum price or a rule's amount is not a multiple of the rounding step.

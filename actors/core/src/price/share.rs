@@ -9,7 +9,7 @@ pub(super) type Remainder = (i64, u16);
 pub(crate) fn share(amount: i64, weights: &[i64], remainders: &mut Vec<Remainder>, shares: &mut Vec<i64>) {
     shares.clear();
     remainders.clear();
-    let total_weight = weights.iter().fold(0_i64, |sum, weight| sum.saturating_add(*weight));
+    let total_weight = weights.iter().copied().fold(0, i64::saturating_add);
     let mut left = if total_weight == 0 { 0 } else { amount };
     for (index, weight) in (0_u16..).zip(weights) {
         let (share, remainder) = mul_div_rem(amount, *weight, total_weight);

@@ -42,7 +42,7 @@ impl Taxes {
     }
 
     fn total_tax(&self, prices: &[(i64, u32)], step: i64) -> i64 {
-        let add = |sum: i64, tax: i64| sum.saturating_add(tax);
+        let add = i64::saturating_add;
         match self.per {
             TaxRoundingLevel::Ticket => prices.iter().map(|(price, rate)| self.tax(*price, *rate, step)).fold(0, add),
             TaxRoundingLevel::Rate => {
@@ -50,7 +50,7 @@ impl Taxes {
                 if !prices.is_sorted_by_key(|(_, rate)| *rate) {
                     sorted.to_mut().sort_by_key(|(_, rate)| *rate);
                 }
-                let rates = sorted.chunk_by(|a, b| a.1 == b.1);
+                let rates = sorted.chunk_by(|(_, a), (_, b)| a == b);
                 let taxes = rates.map(|group| {
                     let sum = group.iter().map(|(price, _)| *price).fold(0, add);
                     let rate = group.first().map_or(0, |(_, rate)| *rate);

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::{AddedCodes, CodeState, EnteredCode, EnteredCodes, Target, TargetKind};
-use crate::price::{Audience, List, Price, PricingError, ShortString, Skip};
+use crate::price::{Audience, List, Price, PricingError, ShortString, Skip, bit};
 use crate::promo_codes::shared::Allowance;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -137,7 +137,7 @@ impl CodeBook {
                 && target.audience_in(list).and_then(Audience::code_limit).is_some()
                 && let Some(rule) = target.rule_in(list)
             {
-                price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
+                price.eligible_rules &= !bit(rule);
             }
         }
         price.codes = codes;

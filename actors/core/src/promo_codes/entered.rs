@@ -56,9 +56,9 @@ impl EnteredCode {
     /// Returns whether the price has the discount or the ticket type of this code.
     pub(super) fn has_effect_on(&self, price: &Price, list: &List) -> bool {
         if let Some(rule) = self.target.rule_in(list) {
-            return price.discounts.iter().any(|off| off.rule == rule);
+            return price.discounts.iter().any(|discount| discount.rule == rule);
         }
-        let mut types = price.tickets.iter().filter_map(|paid| list.types.get(usize::from(paid.kind)));
+        let mut types = price.tickets.iter().filter_map(|ticket| list.types.get(usize::from(ticket.kind)));
         types.any(|it| self.target.matches(TargetKind::TicketType, &it.id))
     }
 }

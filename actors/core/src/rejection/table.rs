@@ -57,8 +57,8 @@ macro_rules! impl_from_for_detail {
     ($( $kind:ident of $type:ty ),*) => {
         $(
             impl From<$type> for DetailValue {
-                fn from(fact: $type) -> DetailValue {
-                    DetailValue::$kind(fact.into())
+                fn from(detail: $type) -> DetailValue {
+                    DetailValue::$kind(detail.into())
                 }
             }
         )*
@@ -72,12 +72,12 @@ impl_from_for_detail!(Number of u16, Number of u32, Number of u64, Seat of SeatR
 macro_rules! rejections {
     ($(
         $(#[$doc:meta])*
-        $number:literal $name:ident $({ $( $fact:ident: $type:ty => $place:ident ),* })?
+        $number:literal $name:ident $({ $( $detail:ident: $type:ty => $slot:ident ),* })?
         $class:ident $retry:ident $sentence:literal;
     )*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Rejection {
-            $( $(#[$doc])* $name $({ $( $fact: $type ),* })?, )*
+            $( $(#[$doc])* $name $({ $( $detail: $type ),* })?, )*
         }
 
         impl Rejection {
@@ -100,8 +100,8 @@ macro_rules! rejections {
             /// Returns the rejection's details with their field names.
             pub fn facts(self) -> Vec<(&'static str, DetailValue)> {
                 match self {
-                    $( Rejection::$name $({ $( $fact ),* })? => {
-                        vec![ $( $( (stringify!($fact), $fact.into()) ),* )? ]
+                    $( Rejection::$name $({ $( $detail ),* })? => {
+                        vec![ $( $( (stringify!($detail), $detail.into()) ),* )? ]
                     } )*
                 }
             }
@@ -112,8 +112,8 @@ macro_rules! rejections {
                     ..Packed::default()
                 };
                 match self {
-                    $( Rejection::$name $({ $( $fact ),* })? => {
-                        $( $( packed::$place::put(&mut packed, $fact); )* )?
+                    $( Rejection::$name $({ $( $detail ),* })? => {
+                        $( $( packed::$slot::put(&mut packed, $detail); )* )?
                     } )*
                 }
                 packed
@@ -123,7 +123,7 @@ macro_rules! rejections {
             pub fn unpack(packed: Packed) -> Option<Rejection> {
                 Some(match packed.reason {
                     $( $number => Rejection::$name $({
-                        $( $fact: packed::$place::get(&packed)? ),*
+                        $( $detail: packed::$slot::get(&packed)? ),*
                     })?, )*
                     _ => return None,
                 })

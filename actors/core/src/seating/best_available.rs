@@ -68,7 +68,6 @@ impl Finder {
         }
     }
 
-    /// See `Sale::prefetch`.
     #[inline]
     pub(crate) fn prefetch(&self) {
         prefetch_first(&self.dirty_bits);

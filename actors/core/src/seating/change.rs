@@ -23,9 +23,9 @@ impl DetachedHold {
 impl Seating {
     pub fn detach(&mut self, id: HoldId) -> Result<DetachedHold, Rejection> {
         let entry = self.holds.remove(id.0).ok_or(Rejection::UnknownHold)?;
-        let (hold, weight) = (&entry.hold, self.limit_usage(&entry.hold.seats));
+        let hold = &entry.hold;
         self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
-        self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.subtract(hold.partner, hold.buyer, hold.channel, self.limit_usage(&hold.seats));
         Ok(DetachedHold(entry))
     }
 
@@ -36,8 +36,8 @@ impl Seating {
             Some(picked) => hold.seats = self.take_picked(picked),
             None => self.transition_all(hold.seats.as_slice(), SeatState::Free, SeatState::Held),
         }
-        let (id, seats, weight) = (hold.id, hold.seats.clone(), self.limit_usage(&hold.seats));
-        self.usage.add(hold.partner, hold.buyer, hold.channel, weight);
+        let (id, seats) = (hold.id, hold.seats.clone());
+        self.usage.add(hold.partner, hold.buyer, hold.channel, self.limit_usage(&seats));
         self.holds.insert(id.0, entry);
         seats
     }

@@ -4,8 +4,8 @@
 //! that a burst of purchases does not evict the expired holds that callers ask about. They are scanned only when a hold
 //! is not found.
 //!
-//! A hold ID may be reused after its hold ends; idempotency keys guard against duplicates. From log level 3 (a version
-//! of the log's rules) on, an ID's latest ending counts. Before that, any release or expiry hides a confirmation.
+//! A hold ID may be reused after its hold ends; idempotency keys guard against duplicates. From log level 3 on, an ID's
+//! latest ending counts. Before that, any release or expiry hides a confirmation.
 
 use core::hint::black_box;
 use std::collections::VecDeque;
@@ -46,7 +46,6 @@ pub(crate) struct EndedHolds {
 }
 
 impl EndedHolds {
-    /// See `Sale::prefetch`.
     #[inline]
     pub(crate) fn prefetch(&self) {
         black_box(self.confirmed.back().copied());

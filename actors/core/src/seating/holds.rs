@@ -159,14 +159,12 @@ impl Seating {
     pub fn place(&mut self, picked: Picked, mut hold: Hold) -> SeatRuns {
         let seats = self.take_picked(picked);
         // Count the hold towards its buyer's limit and its channel's quota.
-        let weight = self.limit_usage(&seats);
-        self.usage.add(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.add(hold.partner, hold.buyer, hold.channel, self.limit_usage(&seats));
         hold.seats = seats.clone();
         self.insert_hold(hold);
         seats
     }
 
-    /// Adds a hold and its deadline.
     #[inline]
     pub(super) fn insert_hold(&mut self, hold: Hold) {
         let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
@@ -202,8 +200,7 @@ impl Seating {
             entry.hold.seats = remaining;
         }
         self.transition_all(freed.as_slice(), SeatState::Held, SeatState::Free);
-        let weight = self.limit_usage(&freed);
-        self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
+        self.usage.subtract(hold.partner, hold.buyer, hold.channel, self.limit_usage(&freed));
         (freed, left)
     }
 
@@ -215,17 +212,14 @@ impl Seating {
         for run in before.as_slice() {
             let section = |remains: bool| remains.then_some(run.section);
             let freed_runs = freed.as_slice().iter().filter(|it| it.section == run.section);
-            let end = run.first.saturating_add(run.count.into());
+            let end = run.end();
             if self.seats.general(run.section).is_some() {
                 let count = freed_runs.fold(0_u32, |sum, it| sum.saturating_add(it.count.into()));
                 let left = end.saturating_sub(count);
                 sections.extend((run.first..end).map(|place| section(place < left)));
                 continue;
             }
-            let is_released = |seat: u32| {
-                let mut runs = freed_runs.clone();
-                runs.any(|it| (it.first..it.first.saturating_add(it.count.into())).contains(&seat))
-            };
+            let is_released = |seat: u32| freed_runs.clone().any(|it| (it.first..it.end()).contains(&seat));
             sections.extend((run.first..end).map(|seat| section(!is_released(seat))));
         }
         sections
@@ -236,8 +230,7 @@ impl Seating {
         let hold = self.end(held, Ending::Released);
         self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
         if !planted(Bug::ReleaseKeepsLimit) {
-            let weight = self.limit_usage(&hold.seats);
-            self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
+            self.usage.subtract(hold.partner, hold.buyer, hold.channel, self.limit_usage(&hold.seats));
         }
         hold
     }
@@ -279,8 +272,7 @@ impl Seating {
                     continue;
                 };
                 self.transition_all(hold.seats.as_slice(), SeatState::Held, SeatState::Free);
-                let weight = self.limit_usage(&hold.seats);
-                self.usage.subtract(hold.partner, hold.buyer, hold.channel, weight);
+                self.usage.subtract(hold.partner, hold.buyer, hold.channel, self.limit_usage(&hold.seats));
                 self.ended.record(*id, Ending::Expired);
                 expired.push(hold);
             }

@@ -32,8 +32,8 @@ impl Seating {
 
     /// Blocks the places that are lent and available, and returns them.
     pub fn reblock_house_seats(&mut self, places: &[SeatRun]) -> Vec<SeatRun> {
-        let is_back = |seat: &SeatRef| self.seats.state(*seat) == Some(SeatState::Free) && self.lent.remove(seat);
-        let mut seats = Vec::from_iter(seats_of(places).filter(is_back));
+        let take_back = |seat: &SeatRef| self.seats.state(*seat) == Some(SeatState::Free) && self.lent.remove(seat);
+        let mut seats = Vec::from_iter(seats_of(places).filter(take_back));
         seats.sort_unstable();
         let recalled = to_runs(&seats);
         self.transition_all(&recalled, SeatState::Free, SeatState::Blocked);

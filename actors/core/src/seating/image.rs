@@ -1,4 +1,4 @@
-//! A point-in-time copy of a sale's seats and holds, from which a snapshot is written. See `crate::image`.
+//! A point-in-time copy of a sale's seats and holds, from which a snapshot is written.
 
 use std::sync::Arc;
 

@@ -44,11 +44,13 @@ impl Seating {
             .generals
             .iter()
             .find(|general| u64::from(general.held) + u64::from(general.sold) > u64::from(general.capacity));
-        let (invariant, detail) = match (sum == self.seats_total(), due, overfull) {
-            (true, None, None) => return None,
-            (false, ..) => ("no seat appears or vanishes", format!("{sum}")),
-            (_, Some(due), _) => ("nothing due remains", format!("{due} at {now_ms}")),
-            (.., Some(general)) => ("general admission within capacity", format!("{general:?}")),
+        let (invariant, detail) = if sum != self.seats_total() {
+            ("no seat appears or vanishes", format!("{sum}"))
+        } else if let Some(due) = due {
+            ("nothing due remains", format!("{due} at {now_ms}"))
+        } else {
+            let general = overfull?;
+            ("general admission within capacity", format!("{general:?}"))
         };
         Some(Violation { invariant, detail })
     }

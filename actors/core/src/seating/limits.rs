@@ -5,7 +5,7 @@
 //! their floors. The buyer limit counts tickets, whereas a quota counts places: see `LimitUsage`.
 //!
 //! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules or a fair
-//! waiting room limit them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
+//! waiting room limit them, because that costs a table access on every hold.
 
 use crate::bugs::{Bug, planted};
 use crate::collections::IdTable;
@@ -31,7 +31,6 @@ pub(crate) struct Usage {
 type SortedUsage = (Vec<(u128, u32)>, Vec<(ChannelId, u32)>);
 
 impl Usage {
-    /// `level` is the version of the replicated log's rules, which decides whether buyer keys are scoped to a partner.
     pub(crate) fn new(seed: u64, rules: &SaleRules, level: u32) -> Usage {
         Usage {
             counts_buyers: rules.buyer_limit > 0,
@@ -47,7 +46,6 @@ impl Usage {
         }
     }
 
-    /// See `Sale::prefetch`.
     #[inline]
     pub(crate) fn prefetch(&self) {
         prefetch_first(&self.channels);
@@ -165,12 +163,10 @@ impl Seating {
         let mut usage = Usage::new(self.hash_seed, &self.rules, self.level);
         usage.counts_buyers |= self.limits_visitors;
         for HoldEntry { hold, .. } in self.holds.iter() {
-            let weight = self.limit_usage(&hold.seats);
-            usage.add(hold.partner, hold.buyer, hold.channel, weight);
+            usage.add(hold.partner, hold.buyer, hold.channel, self.limit_usage(&hold.seats));
         }
         for sold in self.sold.iter().filter(|sold| !sold.is_returned) {
-            let weight = self.limit_usage(&sold.seats);
-            usage.add(sold.partner, sold.buyer, sold.channel, weight);
+            usage.add(sold.partner, sold.buyer, sold.channel, self.limit_usage(&sold.seats));
         }
         usage
     }
@@ -229,7 +225,6 @@ impl Seating {
         let limit = self.rules.buyer_limit;
         if limit > 0 {
             let already = self.usage.of_buyer(partner, buyer);
-            // Corporate channels are exempt from the buyer limit.
             if already.saturating_add(tickets) > limit && !self.is_corporate(channel) {
                 return Err(Rejection::LimitPerBuyer { limit, already });
             }

@@ -101,8 +101,12 @@ impl BatchAvailability<'_> {
         self.required_sections(head, trip).into_iter().try_for_each(check)
     }
 
+    pub(super) fn deduct(&mut self, runs: &[SeatRun]) {
+        self.count(runs, 1);
+    }
+
     /// Deducts places from the batches' stock, or adds them back if `sign` is -1.
-    pub(super) fn count(&mut self, runs: &[SeatRun], sign: i64) {
+    fn count(&mut self, runs: &[SeatRun], sign: i64) {
         for run in runs {
             let info = self.roles.info(run.section);
             let deducted = sign.saturating_mul(run.count.into());
@@ -114,7 +118,7 @@ impl BatchAvailability<'_> {
         }
     }
 
-    /// Checks that sorted places, which `count` has already deducted, are within their batches.
+    /// Checks that sorted places, which are already deducted, are within their batches.
     pub(super) fn check_counted(&self, runs: &[SeatRun]) -> Result<(), Rejection> {
         let (mut heads, trip) = (self.roles.primary_places(runs), self.roles.trip_of(runs));
         // Asking for 0 more tickets checks that the section is on sale and its stock is not negative.
@@ -186,7 +190,7 @@ impl Seating {
         };
         let mut on_sale = self.batch_availability(roles, context);
         on_sale.count(replaced, -1);
-        on_sale.count(places.as_slice(), 1);
+        on_sale.deduct(places.as_slice());
         on_sale.check_counted(places.as_slice())
     }
 

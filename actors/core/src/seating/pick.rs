@@ -135,11 +135,11 @@ impl Seating {
     #[inline]
     fn check_section_kinds(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
         for section in params.sections {
-            check_kind(&self.seats, *section, true)?;
+            check_kind(&self.seats, *section, |kind| matches!(kind, Section::Seated { .. }))?;
         }
         for line in params.lines {
             if let HoldLine::General { section, .. } = line {
-                check_kind(&self.seats, *section, false)?;
+                check_kind(&self.seats, *section, |kind| matches!(kind, Section::General { .. }))?;
             }
         }
         Ok(())
@@ -429,17 +429,12 @@ fn take_front<'a, T>(list: &mut &'a [T], count: u16) -> &'a [T] {
 fn requested_seats(params: &PlaceHold<'_>) -> Result<u32, Rejection> {
     let (mut total, mut chosen, mut sections) = (0_u32, 0_usize, 0_usize);
     for line in params.lines {
-        let quantity = match line {
-            HoldLine::Seats { count } => {
-                chosen = chosen.saturating_add(usize::from(*count));
-                *count
-            }
-            HoldLine::BestAvailable { quantity, section_count, .. } => {
-                sections = sections.saturating_add(usize::from(*section_count));
-                *quantity
-            }
-            HoldLine::General { quantity, .. } => *quantity,
-        };
+        match *line {
+            HoldLine::Seats { count } => chosen = chosen.saturating_add(count.into()),
+            HoldLine::BestAvailable { section_count, .. } => sections = sections.saturating_add(section_count.into()),
+            HoldLine::General { .. } => {}
+        }
+        let quantity = line.tickets();
         if quantity == 0 {
             return Err(Rejection::EmptyHold);
         }
@@ -452,12 +447,10 @@ fn requested_seats(params: &PlaceHold<'_>) -> Result<u32, Rejection> {
     }
 }
 
-fn check_kind(seats: &Seats, section: u16, is_seated: bool) -> Result<(), Rejection> {
+fn check_kind(seats: &Seats, section: u16, is_expected: impl Fn(&Section) -> bool) -> Result<(), Rejection> {
     match seats.layout.sections.get(usize::from(section)) {
         None => Err(Rejection::UnknownSection { section }),
-        Some(found) if matches!(found, Section::Seated { .. }) != is_seated => {
-            Err(Rejection::WrongSectionKind { section })
-        }
-        Some(_) => Ok(()),
+        Some(kind) if is_expected(kind) => Ok(()),
+        Some(_) => Err(Rejection::WrongSectionKind { section }),
     }
 }

@@ -40,16 +40,13 @@ impl Seating {
     /// Loads the recently ended holds. Confirmed and unpaid ones are each limited to `ENDED_MAX`, and older snapshots
     /// must list the confirmed ones first.
     pub fn restore_ended(&mut self, ended: &[EndedHold]) -> bool {
-        // Index 0 counts the confirmed holds, and index 1 those that were released or expired.
-        let mut counts = [0_usize; 2];
         for hold in ended {
-            if let Some(count) = counts.get_mut(usize::from(hold.ending != Ending::Confirmed)) {
-                *count = count.saturating_add(1);
-            }
             self.ended.record(hold.hold, hold.ending);
         }
-        let is_grouped = ended.is_sorted_by_key(|hold| hold.ending != Ending::Confirmed);
-        (is_grouped || self.ended.is_ordered) && counts.iter().all(|count| *count <= ENDED_MAX)
+        let is_unpaid = |hold: &EndedHold| hold.ending != Ending::Confirmed;
+        let unpaid = ended.iter().filter(|hold| is_unpaid(hold)).count();
+        let confirmed = ended.len().saturating_sub(unpaid);
+        (self.ended.is_ordered || ended.is_sorted_by_key(is_unpaid)) && confirmed.max(unpaid) <= ENDED_MAX
     }
 
     /// Restores the named purposes for which seats are withheld. Each such seat must be blocked, unless it is a house

@@ -37,17 +37,13 @@ pub(super) fn to_runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
 
 pub(super) fn contains(sorted: &[SeatRun], SeatRef { section, seat }: SeatRef) -> bool {
     // Only the first run that does not end before the seat can contain it.
-    let end = |run: &SeatRun| (run.section, run.first.saturating_add(run.count.into()));
-    let run = sorted.get(sorted.partition_point(|run| end(run) <= (section, seat)));
+    let run = sorted.get(sorted.partition_point(|run| (run.section, run.end()) <= (section, seat)));
     run.is_some_and(|run| run.section == section && run.first <= seat)
 }
 
 /// Expands runs into individual seats.
 pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
-    runs.iter().flat_map(|run| {
-        let end = run.first.saturating_add(run.count.into());
-        (run.first..end).map(|seat| SeatRef { section: run.section, seat })
-    })
+    runs.iter().flat_map(|run| (run.first..run.end()).map(|seat| SeatRef { section: run.section, seat }))
 }
 
 impl Seats {
@@ -65,8 +61,8 @@ impl Seats {
     /// Merges `next` into `run` if they are contiguous. Returns whether it did.
     pub(super) fn join(&self, run: &mut SeatRun, next: SeatRun) -> bool {
         // General-admission places have no numbers, so any two runs of such a section are contiguous.
-        let is_contiguous = run.section == next.section
-            && (self.general(run.section).is_some() || run.first.saturating_add(u32::from(run.count)) == next.first);
+        let is_contiguous =
+            run.section == next.section && (self.general(run.section).is_some() || run.end() == next.first);
         match run.count.checked_add(next.count) {
             Some(count) if is_contiguous => {
                 run.count = count;
@@ -88,8 +84,7 @@ impl Seats {
             let is_general = self.general(run.section).is_some();
             let run = SeatRun { first: if is_general { 0 } else { run.first }, ..run };
             if let Some(last) = joined.last_mut() {
-                let end = last.first.saturating_add(last.count.into());
-                if last.section == run.section && !is_general && run.first < end {
+                if last.section == run.section && !is_general && run.first < last.end() {
                     let seat = SeatRef { section: run.section, seat: run.first };
                     return Err(Rejection::DuplicateSeat { seat });
                 }

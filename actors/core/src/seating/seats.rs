@@ -81,7 +81,6 @@ impl Seats {
         Ok(Seats { layout, words, tallies, group_tallies, generals, totals, finder })
     }
 
-    /// See `Sale::prefetch`.
     #[inline]
     pub(crate) fn prefetch(&self) {
         self.layout.prefetch();
@@ -203,9 +202,8 @@ impl Seats {
         let mut orphans = 0_u32;
         let mut before = 0;
         let mut words = words.unwrap_or_default().iter().peekable();
-        while let Some(word) = words.next() {
-            let free = free_plane(word);
-            let after = words.peek().map_or(0, |word| free_plane(word));
+        while let Some(&[free, ..]) = words.next() {
+            let after = words.peek().map_or(0, |&&[free, ..]| free);
             // Shift in the edge bits of the adjacent words, because neighbours may lie across a word boundary.
             let has_neighbour = (free << 1 | before >> 63) | (free >> 1 | after << 63);
             orphans = orphans.saturating_add((free & !has_neighbour).count_ones());
@@ -221,10 +219,6 @@ impl Seats {
             Section::Seated { .. } => None,
         }
     }
-}
-
-fn free_plane(word: &Word) -> u64 {
-    word.get(SeatState::Free as usize).copied().unwrap_or(0)
 }
 
 fn shift_general(general: &mut General, moved: u32, from: SeatState, to: SeatState) {

@@ -94,18 +94,17 @@ impl Seating {
             self.transition_all(seats.as_slice(), SeatState::Sold, SeatState::Free);
         }
         self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(&seats));
-        let weight = self.limit_usage(&seats);
-        self.usage.subtract(partner, buyer, channel, weight);
+        self.usage.subtract(partner, buyer, channel, self.limit_usage(&seats));
         seats
     }
 
     /// Releases some seats of an order.
     pub fn release_sold_part(&mut self, SoldNumber(number): SoldNumber, freed: &SeatRuns, remaining: SeatRuns) {
         self.sold_extra = self.sold_extra.saturating_sub(self.count_extra(freed));
-        let weight = self.limit_usage(freed);
+        let freed_usage = self.limit_usage(freed);
         if let Some(sold) = self.sold.get_mut(number as usize) {
             sold.seats = remaining;
-            self.usage.subtract(sold.partner, sold.buyer, sold.channel, weight);
+            self.usage.subtract(sold.partner, sold.buyer, sold.channel, freed_usage);
             self.transition_all(freed.as_slice(), SeatState::Sold, SeatState::Free);
         }
     }

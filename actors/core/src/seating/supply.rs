@@ -39,6 +39,7 @@ impl Seating {
         self.supply_in(venue, pools, sections.iter().copied())
     }
 
+    /// Returns the free, the held and the sold places of a time slot.
     pub fn slot_tally(&self, section: u16) -> [u32; 3] {
         self.roles.as_ref().map_or([0; 3], |roles| self.tally(roles, section))
     }
@@ -66,7 +67,7 @@ impl Seating {
                 category: *category,
                 is_seated: false,
                 is_accessible: false,
-                is_add_on: self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section)),
+                is_add_on: self.is_add_on(section),
                 available: self.seats.general(section)?.free(),
             }),
         });

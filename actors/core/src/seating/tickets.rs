@@ -118,9 +118,8 @@ impl SectionRoles {
             match self.role(section) {
                 Role::Tables(tables) => {
                     // The run must begin where a table begins, and end where one ends.
-                    let end = |run: &SeatRun| run.first.saturating_add(run.count.into());
                     let begins = tables.binary_search_by_key(&run.first, |table| table.first);
-                    if begins.is_err() || tables.binary_search_by_key(&end(run), end).is_err() {
+                    if begins.is_err() || tables.binary_search_by_key(&run.end(), SeatRun::end).is_err() {
                         return Err(Rejection::NotWhole { section });
                     }
                 }
@@ -200,7 +199,9 @@ impl Seating {
 
     /// Also accepts the `spare` add-ons, by section, whose tickets are in other orders.
     pub fn check_combination(&self, places: &SeatRuns, spare: &[(u16, u32)]) -> Result<(), Rejection> {
-        self.check_with_spare(places, |section| spare.iter().find(|it| it.0 == section).map_or(0, |it| it.1))
+        self.check_with_spare(places, |wanted| {
+            spare.iter().find(|(section, _)| *section == wanted).map_or(0, |(_, count)| *count)
+        })
     }
 
     /// Checks that the sorted places are whole tickets and tables, with any number of add-ons.

@@ -91,11 +91,10 @@ impl TokenUsage {
 
     /// Drops the usage of expired tokens, which are no longer accepted anyway.
     pub(super) fn expire(&mut self, now_ms: u64) {
-        while let Some(first) = self.expiries.first().copied()
-            && first.0 <= now_ms
+        while let Some(&(ends_ms, partner, visitor)) = self.expiries.first()
+            && ends_ms <= now_ms
         {
-            let (_, partner, visitor) = first;
-            self.expiries.remove(&first);
+            self.expiries.pop_first();
             self.taken.remove(&(partner, visitor));
         }
     }
@@ -105,14 +104,9 @@ impl TokenUsage {
     }
 
     pub(super) fn export(&self) -> Vec<TokenUsageState> {
-        let taken = self.taken.iter();
-        taken
-            .map(|((partner, visitor), (ends_ms, taken))| TokenUsageState {
-                partner: *partner,
-                visitor: *visitor,
-                ends_ms: *ends_ms,
-                taken: *taken,
-            })
+        let entries = self.taken.iter();
+        entries
+            .map(|(&(partner, visitor), &(ends_ms, taken))| TokenUsageState { partner, visitor, ends_ms, taken })
             .collect()
     }
 

@@ -1,4 +1,5 @@
-//! What a fair room changes in its queue: a slow lane, smaller passes when tickets are scarce, and aliases.
+//! The measures of a *fair* waiting room: a slow lane, smaller passes when tickets are scarce, and aliases that
+//! replace visitors' keys in the published shuffle.
 //!
 //! The slow lane is appended to the organiser's lanes, which keep their numbers and their weights in the plan.
 

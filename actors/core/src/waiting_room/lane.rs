@@ -1,5 +1,5 @@
 //! One queue of the waiting room. A visitor's *rank* is their arrival order in the lane, and their *place* is their
-//! admission order. The two differ only for the *lobby*: those who joined before the opening and were shuffled.
+//! admission order. The two differ only for the lobby, which is shuffled.
 //!
 //! A party is skipped while too few tickets are left for all of it. It stays ahead of everyone who was behind it, and
 //! is admitted as soon as there are enough.

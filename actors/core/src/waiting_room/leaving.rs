@@ -1,8 +1,7 @@
 //! Takes visitors out of the waiting room when they leave or an operator removes them. Both are recorded in the
 //! published evidence from which anyone can verify the queue.
 //!
-//! An admitted visitor has a *pass* to hold tickets. `visitor_counts` counts the visitors in each state, and its
-//! `active` counts those with an unused pass. `planted` switches on a deliberate bug for mutation tests.
+//! `planted` switches on a deliberate bug for mutation tests.
 
 use super::visitors::{KeyMatch, Visitor};
 use super::{Reason, Refusal, Removal, VisitorPhase, WaitingRoom};
@@ -12,11 +11,6 @@ use crate::ids::{PartnerId, VisitorId};
 impl WaitingRoom {
     /// Removes a visitor at their own request. Does nothing if their pass has already ended.
     pub fn leave(&mut self, visitor: VisitorId, partner: PartnerId, now_ms: u64) -> Result<(), Refusal> {
-        match self.visitors.find(visitor, partner) {
-            None => return Err(Refusal::UnknownVisitor),
-            Some((_, entry)) if entry.partner != partner => return Err(Refusal::ElsewhereAlready),
-            Some(_) => {}
-        }
         self.remove_with_reason(visitor, partner, Reason::Left, now_ms)
     }
 
@@ -57,10 +51,7 @@ impl WaitingRoom {
             (None, KeyMatch::Ambiguous) => return Err(Refusal::SeveralVisitors),
             (None, KeyMatch::Unique(partner)) | (Some(partner), _) => partner,
         };
-        match self.visitors.find(visitor, partner) {
-            Some((_, entry)) if entry.partner != partner => Err(Refusal::ElsewhereAlready),
-            _ => self.remove_with_reason(visitor, partner, Reason::Rule(reason), now_ms),
-        }
+        self.remove_with_reason(visitor, partner, Reason::Rule(reason), now_ms)
     }
 
     fn remove_with_reason(
@@ -70,14 +61,14 @@ impl WaitingRoom {
         reason: Reason,
         now_ms: u64,
     ) -> Result<(), Refusal> {
-        let Some((number, entry)) = self.visitors.find(visitor, partner) else {
-            return Err(Refusal::UnknownVisitor);
-        };
+        let (number, entry) = self.visitors.find(visitor, partner).ok_or(Refusal::UnknownVisitor)?;
+        if entry.partner != partner {
+            return Err(Refusal::ElsewhereAlready);
+        }
         let (phase, lane) = (entry.phase(), entry.lane);
         match phase {
-            VisitorPhase::Left => return Ok(()),
+            VisitorPhase::Left | VisitorPhase::Served | VisitorPhase::Expired => return Ok(()),
             VisitorPhase::Removed => return Err(self.removal_of(number)),
-            VisitorPhase::Served | VisitorPhase::Expired => return Ok(()),
             VisitorPhase::Waiting => {
                 if let Some(lane) = self.lanes.get_mut(usize::from(lane)) {
                     lane.drop_out(number);

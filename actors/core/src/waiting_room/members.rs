@@ -3,8 +3,9 @@
 //!
 //! Each lane has one bit for every visitor in the room, so even 64 lanes cost only nine bytes per visitor.
 
-/// The number of words in a block.
-const WORDS: usize = 4;
+use crate::collections::bits::low_bits;
+
+const WORDS_PER_BLOCK: usize = 4;
 /// A block covers `1 << BLOCK_BITS` visitor numbers.
 const BLOCK_BITS: u32 = 8;
 
@@ -26,7 +27,7 @@ impl Members {
         let blocks = block_of(number).saturating_add(1);
         if blocks > self.before.len() {
             self.before.resize(blocks, self.len);
-            self.words.resize(blocks.saturating_mul(WORDS), 0);
+            self.words.resize(blocks.saturating_mul(WORDS_PER_BLOCK), 0);
         }
         if let Some(word) = self.words.get_mut(word_of(number)) {
             // `wrapping_shl` shifts by `number % 64`, which is the bit's position in its word.
@@ -42,11 +43,10 @@ impl Members {
             return self.len;
         };
         let word = word_of(number);
-        let first = block.saturating_mul(WORDS);
+        let first = block.saturating_mul(WORDS_PER_BLOCK);
         let full_words = self.words.get(first..word).unwrap_or_default();
         let full_words: u32 = full_words.iter().map(|word| word.count_ones()).sum();
-        let bits =
-            self.words.get(word).map_or(0, |word| (word & 1_u64.wrapping_shl(number).wrapping_sub(1)).count_ones());
+        let bits = self.words.get(word).map_or(0, |word| (word & low_bits(number % 64)).count_ones());
         before.saturating_add(full_words).saturating_add(bits)
     }
 
@@ -57,7 +57,7 @@ impl Members {
         }
         let block = self.before.partition_point(|before| *before <= rank).checked_sub(1)?;
         let mut left = rank.checked_sub(*self.before.get(block)?)?;
-        let first = block.saturating_mul(WORDS);
+        let first = block.saturating_mul(WORDS_PER_BLOCK);
         for (at, word) in self.words.iter().enumerate().skip(first) {
             let ones = word.count_ones();
             if left < ones {

@@ -24,7 +24,7 @@ pub struct RoomOptions {
     /// Salts the aliases that replace visitor keys in the published evidence. It is set before the first visitor
     /// joins, and is never cleared or revealed.
     pub alias_secret: Option<[u8; 32]>,
-    /// Shops send unverified visitors to the slow lane, and a visitor or an inbox gets the tickets of one pass.
+    /// Shops send unverified visitors to the slow lane, and a visitor or an email address gets the tickets of one pass.
     pub is_fair: bool,
     /// The plan's last lane is a slow lane that the organiser did not list.
     pub has_appended_lane: bool,

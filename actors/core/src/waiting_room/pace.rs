@@ -8,7 +8,7 @@
 //! 2. **Supply.** The tickets that admitted visitors are expected to take may exceed those available only slightly, to
 //!    allow for some finding nothing they like. Until enough visitors have had time to choose, all who are still
 //!    choosing count as buyers. At first only bots have bought, and a person who is choosing looks like a no-show.
-//!    The tickets that presumed no-shows could still take are promised to others only in steps.
+//!    Tickets that presumed no-shows could still take go to others only in steps: see `tickets_to_promise`.
 //! 3. **Latency.** The rate grows by at most 50% per second, and falls by 20% per second while holds are too slow.
 //!
 //! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
@@ -48,7 +48,7 @@ const EXCESS_TICKETS: u64 = 10;
 /// and the quickest would win.
 const EXCESS_SHARE_MAX: u64 = 10;
 
-/// The step in which the tickets of presumed no-shows are promised again, in thousandths of all tickets, and its least size.
+/// The step of `tickets_to_promise`, in thousandths of all tickets, and its minimum.
 const STEP_SHARE: u64 = 80;
 const STEP_MIN: u64 = 100;
 
@@ -80,7 +80,7 @@ impl Default for AdmissionLimits {
 pub struct LoadSample<'a> {
     pub at_ms: u64,
     pub waiting: u64,
-    /// The number of visitors admitted. Each gets a *pass*, which lets them hold tickets.
+    /// The number of visitors admitted.
     pub released: u64,
     /// The number of visitors with an unused pass.
     pub active: u64,
@@ -243,9 +243,9 @@ impl AdmissionPacer {
         self.show_ups.skip_time(sample.at_ms);
         self.show_ups.drop_interrupted(sample.pass_ttl_ms);
         // Move the reference times forward, as if the pause had not happened.
-        let halted_ms = sample.at_ms.saturating_sub(last_ms);
-        self.began_ms = self.began_ms.saturating_add(halted_ms);
-        self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(halted_ms));
+        let paused_ms = sample.at_ms.saturating_sub(last_ms);
+        self.began_ms = self.began_ms.saturating_add(paused_ms);
+        self.first_release_ms = self.first_release_ms.map(|ms| ms.saturating_add(paused_ms));
         (self.credit, self.effective_rate, self.was_paused) = (0, 0, true);
     }
 
@@ -262,6 +262,7 @@ impl AdmissionPacer {
             self.unmeasured_rate = self.rate;
         }
         self.measured_uses = self.measured_uses.saturating_add(used);
+        // The sample's weight in the estimate, in ten-thousandths.
         let share = if self.measured_ms < WARM_UP_MS {
             ratio(used, 10_000, self.measured_uses)
         } else {

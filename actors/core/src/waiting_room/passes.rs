@@ -91,9 +91,8 @@ impl WaitingRoom {
     /// Counts the passes that expire after a time, and so were issued less than one pass lifetime before it.
     fn count_expiring_after(&self, at_ms: u64) -> u64 {
         // Passes expire in the order they were issued, so the queue is sorted.
-        let expiries = &self.expiries;
-        let earlier = expiries.partition_point(|(ends_ms, _)| *ends_ms <= at_ms);
-        expiries.len().saturating_sub(earlier) as u64
+        let earlier = self.expiries.partition_point(|(ends_ms, _)| *ends_ms <= at_ms);
+        self.expiries.len().saturating_sub(earlier) as u64
     }
 
     /// Makes every pass last for at least this much longer, up to half its lifetime. With more, it would look like a
@@ -119,9 +118,7 @@ impl WaitingRoom {
 
     /// Checks that a visitor's pass covers this many more tickets.
     pub fn check_pass(&self, visitor: VisitorId, partner: PartnerId, tickets: u32) -> Result<(), Refusal> {
-        let Some((number, entry)) = self.visitors.find(visitor, partner) else {
-            return Err(Refusal::NotAdmitted);
-        };
+        let (number, entry) = self.visitors.find(visitor, partner).ok_or(Refusal::NotAdmitted)?;
         match entry.phase() {
             VisitorPhase::Removed => return Err(self.removal_of(number)),
             VisitorPhase::Waiting | VisitorPhase::Left => return Err(Refusal::NotAdmitted),
@@ -130,9 +127,7 @@ impl WaitingRoom {
         if entry.partner != partner {
             return Err(Refusal::ElsewhereAlready);
         }
-        let Some(pass) = self.passes.get(&number) else {
-            return Err(Refusal::PassExpired);
-        };
+        let pass = self.passes.get(&number).ok_or(Refusal::PassExpired)?;
         if self.external.has_taken(visitor, partner) {
             return Err(Refusal::PassInvalid(PassFault::AnotherPassUsed));
         }
@@ -207,16 +202,13 @@ impl WaitingRoom {
         let Some(pass) = self.passes.remove(&number) else {
             return;
         };
-        let phase = match pass.spent {
-            0 => {
-                self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
-                self.visitor_counts.expired = self.visitor_counts.expired.saturating_add(1);
-                VisitorPhase::Expired
-            }
-            _ => {
-                self.visitor_counts.served = self.visitor_counts.served.saturating_add(1);
-                VisitorPhase::Served
-            }
+        let phase = if pass.spent == 0 {
+            self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
+            self.visitor_counts.expired = self.visitor_counts.expired.saturating_add(1);
+            VisitorPhase::Expired
+        } else {
+            self.visitor_counts.served = self.visitor_counts.served.saturating_add(1);
+            VisitorPhase::Served
         };
         self.visitors.set_phase(number, phase);
     }

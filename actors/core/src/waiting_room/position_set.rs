@@ -1,7 +1,7 @@
 //! A bit set of queue positions with fast range counts. A lane uses it to subtract the visitors who have left from the
 //! number of people ahead.
 
-use crate::collections::bits::set_bits;
+use crate::collections::bits::{low_bits, set_bits};
 
 /// A block covers `1 << BLOCK_BITS` positions.
 const BLOCK_BITS: u32 = 12;
@@ -57,8 +57,7 @@ impl PositionSet {
         let blocks: u32 = self.blocks.iter().take(block).sum();
         let words = self.words.iter().take(word).skip(first_word);
         let words: u32 = words.map(|word| word.count_ones()).sum();
-        let bits =
-            self.words.get(word).map_or(0, |word| (word & 1_u64.wrapping_shl(index).wrapping_sub(1)).count_ones());
+        let bits = self.words.get(word).map_or(0, |word| (word & low_bits(index % 64)).count_ones());
         blocks.saturating_add(words).saturating_add(bits)
     }
 }

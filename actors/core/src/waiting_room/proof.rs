@@ -1,8 +1,7 @@
 //! Produces the evidence from which anyone can verify the waiting room's shuffle, and each visitor's Merkle proof of
 //! having been in it.
 //!
-//! The *lobby* is everyone who joined before the sale opened. The *commitment* is the seed's hash, published in
-//! advance, and the *beacon* is a public random value that is mixed into the seed.
+//! The *commitment* is the seed's hash, published in advance.
 
 use sha2::{Digest as _, Sha256};
 

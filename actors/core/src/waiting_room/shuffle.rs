@@ -1,9 +1,8 @@
 //! The commit-and-reveal scheme that makes the waiting room's shuffle verifiable, and its verifier.
 //!
-//! The *lobby* is everyone who joined before the sale opened. The seed's hash is published before the lobby closes and
-//! the seed afterwards, so the seed cannot be tailored to the visitors and anyone can recompute the order. An operator
-//! who knows the seed could still time arrivals. A *beacon* prevents that: a public random value that nobody knew when
-//! the lobby closed.
+//! The seed's hash is published before the lobby closes and the seed afterwards, so the seed cannot be tailored to the
+//! visitors and anyone can recompute the order. An operator who knows the seed could still time arrivals. A *beacon*
+//! prevents that: a public random value that nobody knew when the lobby closed.
 //!
 //! ```text
 //!   commitment = SHA-256("onsale lobby seed" ‖ seed)
@@ -18,7 +17,7 @@ use sha2::{Digest as _, Sha256};
 use crate::ids::VisitorId;
 use crate::waiting_room::merkle::Hash;
 use crate::waiting_room::permutation::{Key, Permutation};
-use crate::waiting_room::{Reason, Removal, merkle};
+use crate::waiting_room::{Removal, merkle};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seed(pub Hash);
@@ -30,17 +29,9 @@ impl Seed {
     }
 
     pub(crate) fn mixed_with(&self, beacon: Option<&Hash>) -> Seed {
-        match beacon {
-            None => *self,
-            Some(beacon) => Seed(
-                Sha256::new()
-                    .chain_update(b"onsale lobby beacon")
-                    .chain_update(self.0)
-                    .chain_update(beacon)
-                    .finalize()
-                    .into(),
-            ),
-        }
+        let Some(beacon) = beacon else { return *self };
+        let hash = Sha256::new_with_prefix(b"onsale lobby beacon").chain_update(self.0).chain_update(beacon);
+        Seed(hash.finalize().into())
     }
 
     /// Derives the key for shuffling a lane of `len` visitors.
@@ -52,11 +43,8 @@ impl Seed {
             .chain_update(len.to_le_bytes())
             .finalize()
             .into();
-        let words: Vec<u64> = hash.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
-        match words.as_slice() {
-            [first, second, ..] => Key(*first, *second),
-            _ => Key(0, 0),
-        }
+        let words = u128::from_le_bytes(hash.first_chunk().copied().unwrap_or_default());
+        Key(words as u64, (words >> 64) as u64)
     }
 }
 
@@ -70,13 +58,13 @@ pub fn published_id(visitor: VisitorId, salt: Option<Hash>) -> VisitorId {
 
 /// Returns the Merkle leaf hash of a visitor's entry.
 pub fn leaf(number: u32, visitor: VisitorId, lane: u8, party: u8) -> Hash {
-    let mut line = [0; 22];
-    let (head, rest) = line.split_at_mut(4);
+    let mut bytes = [0; 22];
+    let (head, rest) = bytes.split_at_mut(4);
     head.copy_from_slice(&number.to_be_bytes());
     let (middle, last) = rest.split_at_mut(16);
     middle.copy_from_slice(&visitor.0.to_be_bytes());
     last.copy_from_slice(&[lane, party]);
-    merkle::leaf_hash(&line)
+    merkle::leaf_hash(&bytes)
 }
 
 /// The data that is published so that anyone can verify a room.
@@ -160,8 +148,8 @@ fn verify_lobby(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<(), Mi
     let mut tree = merkle::Tree::default();
     let lobby = usize::try_from(evidence.lobby_len).map_err(|_| Mismatch::LobbyLen)?;
     let lobby = entries.get(..lobby).ok_or(Mismatch::LobbyLen)?;
-    for (number, line) in (0_u32..).zip(lobby) {
-        tree.push(leaf(number, line.visitor, line.lane, line.party));
+    for (number, entry) in (0_u32..).zip(lobby) {
+        tree.push(leaf(number, entry.visitor, entry.lane, entry.party));
     }
     if tree.root() == evidence.lobby_root { Ok(()) } else { Err(Mismatch::Root) }
 }
@@ -175,10 +163,10 @@ fn verify_places(
     // Group the visitors by lane in arrival order, and count how many in each lane were in the lobby.
     let mut members: Vec<Vec<u32>> = vec![Vec::new(); evidence.lane_lens.len()];
     let mut lobby_lens = vec![0_u32; evidence.lane_lens.len()];
-    for (number, line) in (0_u32..).zip(entries) {
-        let lane = usize::from(line.lane);
+    for (number, entry) in (0_u32..).zip(entries) {
+        let lane = usize::from(entry.lane);
         let (Some(members), Some(lobby_len)) = (members.get_mut(lane), lobby_lens.get_mut(lane)) else {
-            return Err(Mismatch::LaneLen { lane: line.lane });
+            return Err(Mismatch::LaneLen { lane: entry.lane });
         };
         members.push(number);
         if u64::from(number) < evidence.lobby_len {
@@ -196,10 +184,9 @@ fn verify_places(
         let mut queue = vec![u32::MAX; members.len()];
         for (rank, number) in (0_u32..).zip(members) {
             let expected = permutation.place(rank);
-            let claimed = entries.get(*number as usize).map(|line| line.place);
+            let claimed = entries.get(*number as usize).map(|entry| entry.place);
             if claimed != Some(expected) {
-                let number = *number;
-                return Err(Mismatch::Place { number, expected });
+                return Err(Mismatch::Place { number: *number, expected });
             }
             if let Some(place) = queue.get_mut(expected as usize) {
                 *place = *number;
@@ -213,11 +200,8 @@ fn verify_places(
 /// Returns whether each visitor left or was removed.
 fn verify_removals(evidence: &Evidence, entries: &[EvidenceEntry]) -> Result<Vec<bool>, Mismatch> {
     let mut removed = vec![false; entries.len()];
-    for Removal { number, reason, .. } in &evidence.removals {
-        let entry = match reason {
-            Reason::Left | Reason::Rule(_) => removed.get_mut(*number as usize),
-        };
-        match entry {
+    for Removal { number, .. } in &evidence.removals {
+        match removed.get_mut(*number as usize) {
             Some(removed) if !*removed => *removed = true,
             _ => return Err(Mismatch::Removal { number: *number }),
         }
@@ -230,16 +214,16 @@ fn verify_admissions(queue: &[u32], entries: &[EvidenceEntry], removed: &[bool])
     let mut last_admission: Option<u64> = None;
     let mut has_waiting = false;
     for number in queue {
-        let line = entries.get(*number as usize);
+        let entry = entries.get(*number as usize);
         // A party of 4 that was skipped with 3 tickets left is exempt from the order check. With 4 left, the skip was
         // unfair.
-        match line.and_then(|line| Some((line.passed_with?, line.party))) {
+        match entry.and_then(|entry| Some((entry.passed_with?, entry.party))) {
             Some((left, party)) if left < party => continue,
             Some(_) => return Err(Mismatch::PassedOver { number: *number }),
             None => {}
         }
         // Admission numbers must rise along the queue, and nobody may be admitted behind a waiting visitor.
-        match line.and_then(|line| line.released_as) {
+        match entry.and_then(|entry| entry.released_as) {
             Some(at) if has_waiting || last_admission.is_some_and(|last| last >= at) => {
                 return Err(Mismatch::Overtaken { number: *number });
             }

@@ -1,18 +1,16 @@
 //! Exports a waiting room as plain values for snapshots, and restores it. A restore validates its input and rebuilds
 //! the lanes, queue positions, Merkle tree and counters.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-
 use crate::bugs::{Bug, planted};
 use crate::ids::ChannelId;
 use crate::waiting_room::external::TokenUsage;
 use crate::waiting_room::lane::Lane;
 use crate::waiting_room::merkle::Hash;
 use crate::waiting_room::passes::Pass;
-use crate::waiting_room::visitors::{Visitor, Visitors};
+use crate::waiting_room::visitors::Visitor;
 use crate::waiting_room::{
     Arrival, Plan, Reason, Removal, RoomPhase, TokenUsageState, VisitorCounts, VisitorList, VisitorPhase, VisitorState,
-    WaitingRoom, is_valid, merkle, shuffle,
+    WaitingRoom, shuffle,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,9 +21,7 @@ pub struct RoomState {
     pub is_closed: bool,
     /// See `WaitingRoom::with_partner_scoped_keys`.
     pub own_keys: bool,
-    /// A public random value that is mixed into the seed of the shuffle.
     pub beacon: Option<Hash>,
-    /// The number of visitors in the *lobby*: those who joined before the opening, and whose order is shuffled.
     pub lobby_len: u32,
     /// In arrival order.
     pub visitors: VisitorList,
@@ -92,11 +88,7 @@ impl WaitingRoom {
             passes: self
                 .passes
                 .iter()
-                .map(|(number, Pass { ends_ms, spent })| PassState {
-                    number: *number,
-                    ends_ms: *ends_ms,
-                    spent: *spent,
-                })
+                .map(|(&number, &Pass { ends_ms, spent })| PassState { number, ends_ms, spent })
                 .collect(),
             outside: self.external.export(),
         }
@@ -119,31 +111,15 @@ impl WaitingRoom {
             passes,
             outside,
         } = state;
-        if !is_valid(&plan) {
-            return Err(RoomError::Plan);
-        }
-        let mut room = WaitingRoom {
-            lanes: plan.lanes.iter().map(|rules| Lane::new(*rules)).collect(),
-            has_appended_lane: false,
-            visitors: Visitors::new(hash_seed),
-            phase: RoomPhase::Gathering,
-            // `planted` is true only when a mutation test switches on this deliberate bug.
-            is_paused: is_paused && !planted(Bug::PauseNotInSnapshot),
-            is_closed,
-            tree: merkle::Tree::default(),
-            alias_secret,
-            shuffled_by: None,
-            beacon,
-            removals,
-            departed: BTreeSet::new(),
-            admitted_visitors: Vec::new(),
-            passes: BTreeMap::new(),
-            expiries: VecDeque::new(),
-            external: TokenUsage::restore(&outside).ok_or(RoomError::Outside)?,
-            visitor_counts: VisitorCounts::default(),
-            plan,
-        };
+        let mut room = WaitingRoom::new(hash_seed, plan).map_err(|_| RoomError::Plan)?;
         room.visitors.own_keys = own_keys;
+        // `planted` is true only when a mutation test switches on this deliberate bug.
+        room.is_paused = is_paused && !planted(Bug::PauseNotInSnapshot);
+        room.is_closed = is_closed;
+        room.alias_secret = alias_secret;
+        room.beacon = beacon;
+        room.removals = removals;
+        room.external = TokenUsage::restore(&outside).ok_or(RoomError::Outside)?;
         // Replay the room's history: the joins, the closing and shuffle of the lobby, and then the admissions.
         let is_lobby_open = phase == RoomPhase::Gathering;
         if lobby_len as usize > visitors.len() || is_lobby_open && lobby_len as usize != visitors.len() {
@@ -217,39 +193,38 @@ impl WaitingRoom {
             let number = passes.first().map_or(0, |pass| pass.number);
             return Err(RoomError::Pass { number });
         }
-        for number in &released {
-            let error = RoomError::Released { number: *number };
-            let visitor = *self.visitors.get(*number).ok_or(error)?;
+        for &number in &released {
+            let error = RoomError::Released { number };
+            let visitor = *self.visitors.get(number).ok_or(error)?;
             let lane = self.lanes.get_mut(usize::from(visitor.lane)).ok_or(error)?;
             if self.phase != RoomPhase::Open
                 || visitor.phase() == VisitorPhase::Waiting
-                || !lane.restore_admission(*number, visitor.skipped_with().is_some())
+                || !lane.restore_admission(number, visitor.skipped_with().is_some())
             {
                 return Err(error);
             }
-            let at = passes.binary_search_by_key(number, |pass| pass.number);
+            let at = passes.binary_search_by_key(&number, |pass| pass.number);
             match at.ok().and_then(|at| passes.get(at)) {
                 Some(pass) if visitor.phase() == VisitorPhase::Admitted => {
                     let PassState { ends_ms, spent, .. } = *pass;
                     // Passes must expire in the order they were issued.
                     if self.expiries.back().is_some_and(|(ms, _)| *ms > ends_ms) {
-                        return Err(RoomError::Pass { number: *number });
+                        return Err(RoomError::Pass { number });
                     }
-                    self.passes.insert(*number, Pass { ends_ms, spent });
-                    self.expiries.push_back((ends_ms, *number));
+                    self.passes.insert(number, Pass { ends_ms, spent });
+                    self.expiries.push_back((ends_ms, number));
                     // `active` counts the admitted visitors with an unused pass.
                     if spent == 0 {
                         self.visitor_counts.active = self.visitor_counts.active.saturating_add(1);
                     }
                 }
                 None if visitor.phase() != VisitorPhase::Admitted => {}
-                _ => return Err(RoomError::Pass { number: *number }),
+                _ => return Err(RoomError::Pass { number }),
             }
         }
         let is_unclaimed = |pass: &&PassState| !self.passes.contains_key(&pass.number);
         if let Some(pass) = passes.iter().find(is_unclaimed) {
-            let number = pass.number;
-            return Err(RoomError::Pass { number });
+            return Err(RoomError::Pass { number: pass.number });
         }
         self.visitor_counts.released = released.len() as u64;
         self.admitted_visitors = released;
@@ -288,13 +263,13 @@ impl WaitingRoom {
                 return Err(RoomError::Removal { number });
             }
         }
-        let mut was_released = vec![false; visitors.len()];
+        let mut was_admitted = vec![false; visitors.len()];
         for number in &self.admitted_visitors {
-            if let Some(was_released) = was_released.get_mut(*number as usize) {
-                *was_released = true;
+            if let Some(was_admitted) = was_admitted.get_mut(*number as usize) {
+                *was_admitted = true;
             }
         }
-        for ((number, visitor), was_released) in (0_u32..).zip(visitors.iter()).zip(was_released) {
+        for ((number, visitor), was_admitted) in (0_u32..).zip(visitors.iter()).zip(was_admitted) {
             let entry = self.visitors.get(number);
             let lane = self.lanes.get_mut(usize::from(visitor.lane));
             let (Some(entry), Some(lane)) = (entry, lane) else {
@@ -304,11 +279,11 @@ impl WaitingRoom {
             match visitor.phase {
                 VisitorPhase::Waiting if entry.skipped_with().is_some() || !lane.is_before_cursor(number) => {}
                 VisitorPhase::Left | VisitorPhase::Removed => {
-                    if !was_released {
+                    if !was_admitted {
                         lane.drop_out(number);
                     }
                 }
-                VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired if was_released => {}
+                VisitorPhase::Admitted | VisitorPhase::Served | VisitorPhase::Expired if was_admitted => {}
                 _ => return Err(RoomError::Released { number }),
             }
         }

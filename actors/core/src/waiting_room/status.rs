@@ -1,6 +1,7 @@
 //! Reports a visitor's status and position in the waiting room, and builds the published list of all visitors.
 
 use crate::ids::{PartnerId, VisitorId};
+use crate::waiting_room::shuffle::EvidenceEntry;
 use crate::waiting_room::visitors::Visitor;
 use crate::waiting_room::{Refusal, SKIPS_MAX, VisitorPhase, WaitingRoom};
 
@@ -94,18 +95,12 @@ impl WaitingRoom {
 
     fn waiting_state(&self, number: u32, entry: &Visitor) -> QueueState {
         let lane = self.lanes.get(usize::from(entry.lane));
-        match lane.and_then(|lane| Some((lane, lane.place(number)?))) {
-            Some((lane, place)) => {
-                let ahead = lane.ahead_of(place);
-                QueueState::Waiting {
-                    place,
-                    ahead,
-                    before: self.total_ahead(entry.lane, ahead),
-                    passed_with: entry.skipped_with(),
-                }
-            }
-            None => QueueState::Lobby,
-        }
+        let Some((lane, place)) = lane.and_then(|lane| Some((lane, lane.place(number)?))) else {
+            return QueueState::Lobby;
+        };
+        let ahead = lane.ahead_of(place);
+        let before = self.total_ahead(entry.lane, ahead);
+        QueueState::Waiting { place, ahead, before, passed_with: entry.skipped_with() }
     }
 
     /// Estimates the admissions from all lanes before a visitor who has `ahead` people in front of them in lane `own`.
@@ -129,7 +124,7 @@ impl WaitingRoom {
     }
 
     /// Returns the list of all visitors that is published after the shuffle.
-    pub fn evidence_entries(&self) -> Vec<super::shuffle::EvidenceEntry> {
+    pub fn evidence_entries(&self) -> Vec<EvidenceEntry> {
         let mut released_as = vec![None; self.visitor_counts.joined as usize];
         for (ordinal, number) in (0_u64..).zip(&self.admitted_visitors) {
             if let Some(slot) = released_as.get_mut(*number as usize) {
@@ -141,7 +136,7 @@ impl WaitingRoom {
             .filter_map(|(number, released_as)| {
                 let visitor = self.visitors.get(number)?;
                 let lane = self.lanes.get(usize::from(visitor.lane))?;
-                Some(super::shuffle::EvidenceEntry {
+                Some(EvidenceEntry {
                     visitor: self.published_id(number, visitor.id()),
                     lane: visitor.lane,
                     place: lane.place(number)?,

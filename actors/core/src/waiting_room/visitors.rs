@@ -240,8 +240,7 @@ impl VisitorList {
 
     fn push(&mut self, visitor: Visitor, joined_s: u32) {
         if self.seconds.last().is_none_or(|it| it.joined_s != joined_s) {
-            let first = self.len;
-            Arc::make_mut(&mut self.seconds).push(ArrivalRun { first, joined_s });
+            Arc::make_mut(&mut self.seconds).push(ArrivalRun { first: self.len, joined_s });
         }
         match self.chunks.last_mut() {
             Some(chunk) if chunk.len() < 1 << CHUNK_BITS => Arc::make_mut(chunk).push(visitor),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::administration::halls::Hall;
+use super::halls::Hall;
 use crate::box_office::tills::Session;
 use crate::command::service::{CommandResult, success};
 use crate::sale::organiser::Organiser;

@@ -44,8 +44,7 @@ stored!(Hall: id name version is_adopted summary content);
 
 impl Hall {
     pub(crate) fn counted_bytes(&self) -> u64 {
-        let bytes = self.summary.len().saturating_add(self.content.len());
-        bytes.max(COUNTED_BYTES_MIN) as u64
+        self.summary.len().saturating_add(self.content.len()).max(COUNTED_BYTES_MIN) as u64
     }
 
     fn is_same_save(&self, other: &Hall) -> bool {

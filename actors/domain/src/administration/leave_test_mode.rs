@@ -31,7 +31,6 @@ impl Sale {
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);
         assert!(reset.is_ok(), "an open sale in test mode can be reset");
-        // Delete every record of personal data that was ever stored.
         for number in 0..self.vault.total_stored() {
             self.vault.remove(number);
         }

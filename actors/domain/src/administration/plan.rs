@@ -22,7 +22,6 @@ use crate::event::policy::Policy;
 use crate::event::sections::{PlanState, SectionStatus};
 use crate::sale::Sale;
 
-/// The argument of `RevisePlan`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlanRevision {
     /// The plan version on which the revision is based.
@@ -38,7 +37,7 @@ pub struct PlanRevision {
     pub blocked: Vec<SeatRef>,
     pub prices: Option<NewPrices>,
     pub policy: Option<NewPolicy>,
-    pub moves: Option<crate::administration::plan::reseating::TicketMoves>,
+    pub moves: Option<reseating::TicketMoves>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,7 +85,6 @@ impl Sale {
         (self.plan_version() > 0).then_some(&self.extensions.plan.layout)
     }
 
-    /// Identifies the current policy with its options.
     pub fn policy_fingerprint(&self) -> u64 {
         xxh3_64_with_seed(&self.policy().to_bytes(), xxh3_64(&self.options().to_bytes()))
     }

@@ -1,7 +1,5 @@
 //! `PostponeEvent`: moves the event to another date. Tickets stay valid, and nothing is refunded automatically.
 //! `SweepOrders` notifies the buyers, who can get a full refund until `answer_until_ms`.
-//!
-//! `swept` counts the orders that `SweepOrders` has processed.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;
@@ -35,7 +33,8 @@ impl Sale {
             let schedule = self.after_sale.header.schedule.get_or_insert_default();
             schedule.starts_at_ms = Some(starts_at_ms);
         }
-        self.reschedule_payments(true, changes);
+        let has_moved = true;
+        self.reschedule_payments(has_moved, changes);
         self.reschedule_reservations(old_start_ms, changes);
         success()
     }
@@ -45,6 +44,7 @@ impl Sale {
         let orders = self.orders_placed();
         self.after_sale.header.status =
             EventStatus::Postponed { starts_at_ms, answer_until_ms, orders, at_ms: self.now_ms };
+        // Restart `SweepOrders` at the first order.
         self.after_sale.header.swept = 0;
     }
 }

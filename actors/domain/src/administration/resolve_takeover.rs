@@ -1,4 +1,4 @@
-//! `ResolveTakeover`: starts the resolver after a recovery or a forced takeover, and records that it has run.
+//! `ResolveTakeover`: works like `Resolve` after a recovery or a forced takeover, and records that it has run.
 
 use onsale_core::change::Change;
 use onsale_core::ids::SaleId;

@@ -1,9 +1,9 @@
-//! An organiser's series: the details that their dates inherit, and the recent edits of several dates.
+//! An organiser's series: the details that their events (*dates*) inherit, and the recent edits of several dates.
 //!
 //! A date *overrides* a detail if its own value differs. When the series replaces a value, the dates that still have it
-//! follow. Every message carries the whole versioned target, so a date that missed some catches up with the next.
+//! follow. Every message carries all details with their version, so a date that missed some catches up with the next.
 //!
-//! Values, edits and reports are opaque here. `inbox` is the other end, in each date.
+//! Values, edits and reports are opaque here. `inbox` is the receiving side, in each date.
 
 mod change_series;
 mod finish_series_update;
@@ -78,7 +78,6 @@ pub struct SeriesTable {
     pub edits: VecDeque<EditRecord>,
 }
 
-/// The argument of `ChangeSeries`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SeriesChange {
     /// Identifies a repetition.
@@ -162,13 +161,11 @@ impl Query for GetReports {
     type Output = Option<Reports>;
 
     fn run(&self, organiser: &Organiser) -> Option<Reports> {
-        let record = organiser.series.edits.iter().find(|it| it.edit.id == self.id);
-        record.map(|it| it.reports.clone())
+        organiser.series.edits.iter().find(|it| it.edit.id == self.id).map(|it| it.reports.clone())
     }
 }
 
 impl Sale {
-    /// Starts to change an organiser's series.
     pub(crate) fn series_mut(&mut self) -> Option<&mut SeriesTable> {
         Some(Arc::make_mut(&mut self.organiser_mut().ok()?.series))
     }
@@ -180,11 +177,9 @@ impl Sale {
         }
     }
 
-    /// Takes what a date has inherited, and passes it on if this organiser had lost it.
+    /// After a loss of data, adopts a date's details if they are newer, and updates the dates that are behind.
     pub(crate) fn receive_inherited_details(&mut self, date: SaleId, details: Arc<SeriesDetails>) {
-        let Some(table) = self.series_mut() else {
-            return;
-        };
+        let Some(table) = self.series_mut() else { return };
         let series = table.all.entry(details.series).or_default();
         series.dates.insert(date);
         let mut outdated = BTreeSet::new();
@@ -195,17 +190,13 @@ impl Sale {
             outdated.insert(date);
         }
         let details = Arc::clone(&series.details);
-        for date in outdated {
-            self.send_series_update(date, &details, None, Sending::Again);
-        }
+        self.resend_details(&outdated, &details);
     }
 
-    /// Takes an edit back that this organiser had lost, and sends it to its dates. Those that have it skip it.
+    /// Recovers an edit that this organiser had lost, and resends it. Dates that already have it skip it.
     pub(crate) fn receive_restated_edit(&mut self, details: Arc<SeriesDetails>, received: ReceivedEdit) {
         let (ReceivedEdit { edit, selected }, id) = (&received, details.series);
-        let Some(table) = self.series_mut() else {
-            return;
-        };
+        let Some(table) = self.series_mut() else { return };
         // An edit before the oldest one was forgotten, not lost.
         let place = table.edits.partition_point(|it| it.edit.version < edit.version);
         if (place == 0 && !table.edits.is_empty()) || table.edits.iter().any(|it| it.edit.id == edit.id) {
@@ -225,20 +216,14 @@ impl Sale {
         for date in selected.iter() {
             self.send_series_update(*date, &details, Some(&received), Sending::Again);
         }
-        for date in outdated {
-            self.send_series_update(date, &details, None, Sending::Again);
-        }
+        self.resend_details(&outdated, &details);
     }
 
-    /// Repeats the latest edits, and the details of each series that has ever changed.
+    /// After a loss of data, resends the latest edits and the details of each series that has changed.
     pub(crate) fn restate_series(&mut self) {
-        let Some(table) = self.organiser().map(|it| Arc::clone(&it.series)) else {
-            return;
-        };
+        let Some(table) = self.organiser().map(|it| Arc::clone(&it.series)) else { return };
         for EditRecord { series, edit, reports } in &table.edits {
-            let Some(series) = table.all.get(series) else {
-                continue;
-            };
+            let Some(series) = table.all.get(series) else { continue };
             let dates = reports.keys().copied().filter(|date| series.dates.contains(date));
             let sent = ReceivedEdit { edit: edit.clone(), selected: Arc::new(dates.collect()) };
             for date in sent.selected.iter() {
@@ -246,9 +231,13 @@ impl Sale {
             }
         }
         for series in table.all.values().filter(|it| it.details.version > 0) {
-            for date in &series.dates {
-                self.send_series_update(*date, &series.details, None, Sending::Again);
-            }
+            self.resend_details(&series.dates, &series.details);
+        }
+    }
+
+    fn resend_details(&mut self, dates: &BTreeSet<SaleId>, details: &Arc<SeriesDetails>) {
+        for date in dates {
+            self.send_series_update(*date, details, None, Sending::Again);
         }
     }
 

@@ -1,9 +1,6 @@
 //! `SetDefaultEmail`: names the destination that gets the event's messages while its policy lists none.
 //!
-//! A new name takes over the position of the old one, so no message is repeated or lost.
-//!
-//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
-//! outbox.
+//! A new name takes over the old one's position in the outbox, so no message is repeated or lost.
 
 use crate::command::service::{CommandResult, check_texts, success};
 use crate::sale::Sale;

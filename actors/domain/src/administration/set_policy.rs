@@ -8,7 +8,8 @@ use onsale_core::rejection::Rejection;
 
 use crate::command::service::{CommandResult, check_len, success};
 use crate::event::policy::Policy;
-use crate::event::schedule::Timetable;
+use crate::event::schedule::{Timetable, drop_long_calendar};
+use crate::promotions::memberships::suits_plan;
 use crate::sale::Sale;
 
 /// The most policies under which orders were placed.
@@ -17,10 +18,8 @@ pub(crate) const VERSIONS_MAX: usize = 256;
 impl Sale {
     /// Checks everything but whether the inventory fits the venue and its tickets.
     pub(crate) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
-        if self.membership_plan().is_some() && !crate::promotions::memberships::suits_plan(policy)
-            || !policy.is_sound()
-            || !self.allows_slots_of(policy)
-        {
+        let is_unfit_for_plan = self.membership_plan().is_some() && !suits_plan(policy);
+        if is_unfit_for_plan || !policy.is_sound() || !self.allows_slots_of(policy) {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {
@@ -61,7 +60,7 @@ impl Sale {
         // Drop a previous policy under which no order was placed.
         header.policies.retain(|(first, _)| *first < from);
         if let Some((_, replaced)) = header.policies.last_mut() {
-            crate::event::schedule::drop_long_calendar(replaced);
+            drop_long_calendar(replaced);
         }
         header.policies.push((from, policy));
         // The policy decides which shared codes the event accepts.

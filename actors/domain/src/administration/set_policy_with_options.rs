@@ -22,7 +22,11 @@ impl Service {
 }
 
 impl Sale {
-    pub(crate) fn set_policy_with_options(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> CommandResult {
+    pub(crate) fn set_policy_with_options(
+        &mut self,
+        policy: &Arc<Policy>,
+        options: &Arc<EventOptions>,
+    ) -> CommandResult {
         if !options.is_valid() {
             return Err(Rejection::RulesInvalid);
         }

@@ -19,7 +19,7 @@ use crate::sale::Sale;
 
 /// A shorter gap keeps nobody from uploading a bank statement.
 const DOWNTIME_MIN_MS: u64 = 3_600_000;
-/// The time that staff have for that after the gap.
+/// The time for that upload after the gap.
 const STATEMENT_MS: u64 = 86_400_000;
 
 impl Sale {
@@ -45,9 +45,7 @@ impl Sale {
 
     /// The buyer's own deadline stays as it is.
     fn keep_transfer(&mut self, order: OrderId, until_ms: u64, changes: &mut Vec<Change>) {
-        let Some((hold, partner)) = self.payment(order).map(|it| (it.hold, it.partner)) else {
-            return;
-        };
+        let Some((hold, partner)) = self.payment(order).map(|it| (it.hold, it.partner)) else { return };
         if let Ok(held) = self.seating.check_hold(hold, partner) {
             self.move_deadline(held, until_ms, changes);
             self.change_payment(order, |payment| payment.details.get_or_insert_default().keep_until_ms = until_ms);
@@ -104,9 +102,7 @@ impl Sale {
 
 /// Shifts a payment's deadlines. Its start time stays, because some providers look a payment up by it.
 fn postpone(payment: &mut Payment, gap_ms: u64) {
-    let Some(details) = payment.details.as_deref_mut() else {
-        return;
-    };
+    let Some(details) = payment.details.as_deref_mut() else { return };
     let reminder = match &mut details.wait {
         WaitStage::Running { remind_at_ms } => remind_at_ms.as_mut(),
         WaitStage::NotStarted | WaitStage::Ended { .. } => None,

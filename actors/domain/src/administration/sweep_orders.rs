@@ -2,9 +2,7 @@
 //! postponed event, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the
 //! sale, so a new leader continues it.
 //!
-//! A *premium* is the amount paid above face value for a resold ticket. `swept` and `reminded` count the orders and
-//! reminders that have been processed. `planted(..)` enables a deliberate bug for mutation tests, and is always false
-//! in production.
+//! `swept` and `reminded` count the processed orders and reminders. `planted` is true only in mutation tests.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;
@@ -53,8 +51,7 @@ impl Sale {
         success()
     }
 
-    /// Refunds the resale premium of an order that has already ended, so that cancelling the event undoes a whole chain
-    /// of resales.
+    /// Refunds what an ended order paid above face value, so that cancelling the event undoes a whole chain of resales.
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
         if self.has(Feature::ResalePremiums) && self.is_event_cancelled() && premium > 0 {
@@ -67,11 +64,12 @@ impl Sale {
 
     /// Notifies a paid order of the postponement or cancellation. A cancellation also refunds it.
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+        let tickets = self.tickets(order).unwrap_or_default();
         if !self.is_event_cancelled() {
-            self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
+            self.notify_recipients(order, &tickets, |place| OutboxTopic::GiftMoved { place });
             return self.notify(order, OutboxTopic::EventMoved);
         }
-        self.notify_recipients(order, |place| OutboxTopic::GiftCancelled { place });
+        self.notify_recipients(order, &tickets, |place| OutboxTopic::GiftCancelled { place });
         self.notify(order, OutboxTopic::EventCancelled);
         self.force_lease_end(order, changes);
         if let Ok(plan) = self.check_take_back(order, &[]) {

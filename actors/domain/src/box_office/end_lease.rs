@@ -2,7 +2,7 @@
 //! have expired. The operator must confirm the number of unreported tickets, which may have been sold and become
 //! invalid.
 //!
-//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+//! `planted` is true only in mutation tests.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;

@@ -1,9 +1,6 @@
 //! `ExchangeAtCounter`: staff exchange tickets of any partner's order for other places in the same event.
 //!
-//! It is a `Deal::Move` whose difference goes through the till. It adds no ticket, so the sale need not be open.
-//!
-//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
-//! *House seats* are blocked for the venue's own use.
+//! The price difference goes through the clerk's till. It adds no ticket, so the sale need not be open.
 
 use onsale_core::change::Change;
 use onsale_core::inventory::Trip;
@@ -23,7 +20,7 @@ impl Sale {
     }
 
     pub fn quote_counter_exchange(&self, cmd: &CounterExchange, now_ms: u64) -> Result<CounterQuote, Rejection> {
-        Ok(self.check_counter_move(cmd, now_ms.max(self.now_ms))?.1)
+        self.check_counter_move(cmd, now_ms.max(self.now_ms)).map(|(_, quote, _)| quote)
     }
 
     pub(crate) fn exchange_at_counter(&mut self, cmd: &CounterExchange, changes: &mut Vec<Change>) -> CommandResult {

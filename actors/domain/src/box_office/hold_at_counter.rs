@@ -25,8 +25,7 @@ impl Sale {
         cart: &CounterCart,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        // A cart that replaces a live hold keeps that hold's ID and channel. Counter buyers are anonymous
-        // (`BuyerId(0)`).
+        // A cart that replaces a live hold keeps that hold's ID and channel. `BuyerId(0)` is anonymous.
         let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {
             Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
             None => None,
@@ -69,8 +68,7 @@ impl Sale {
             };
             let Some(old) = &old else {
                 let (terms, (picked, price)) = pick(sale, None)?;
-                let done = sale.hold_picked(request, &cmd, terms, picked, price, changes);
-                return Ok(done.seats);
+                return Ok(sale.hold_picked(request, &cmd, terms, picked, price, changes).seats);
             };
             let done = sale.replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;
             // Each change restarts the hold's timer (a TTL of 0 means the default). A reservation keeps its deadline.
@@ -96,8 +94,7 @@ impl Sale {
             }
         }
         // Seats that were taken as complimentary must not be sold ahead of the public.
-        let priced = self.price_of_hold(old.id);
-        let was_free = priced.is_some_and(|it| it.price.total == 0);
+        let was_free = self.price_of_hold(old.id).is_some_and(|it| it.price.total == 0);
         let held = self.seating.check_hold(old.id, old.partner);
         self.is_reservation(old)
             && !was_free

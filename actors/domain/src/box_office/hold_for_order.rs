@@ -1,6 +1,4 @@
 //! `HoldForOrder`: works like `HoldAtCounter`, for a cart whose add-ons may rely on the tickets of any partner's order.
-//!
-//! `holds/add_ons.rs` has the rules.
 
 use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId};

@@ -38,8 +38,7 @@ impl Sale {
         check_len(self.after_sale_header().leases.len(), LEASES_MAX)?;
         let new = self.orders.check_new(order)?;
         // The order is placed through a temporary hold with an anonymous buyer.
-        let id = HoldId(order.0);
-        let hold = self.transient_hold(id, BuyerId(0), request.partner, request.channel);
+        let hold = self.transient_hold(HoldId(order.0), BuyerId(0), request.partner, request.channel);
         self.check_new_hold_id(hold.id)?;
         let places = self.check_exact_seats(&hold, seats)?;
         self.seating.check_single(&places)?;
@@ -76,12 +75,11 @@ impl Sale {
     pub fn sale_ends_ms(&self, order: OrderId, until_ms: u64) -> Vec<u64> {
         let priced = self.listed_price_of_order(order);
         let type_end = priced.and_then(|priced| Some(priced.price_list.list.types.first()?.until_ms));
-        let tickets = self.tickets(order).unwrap_or_default();
-        let ends = tickets.iter().map(|ticket| {
+        let ends = self.tickets(order).into_iter().flatten().map(|ticket| {
             let slot = self.after_sale.timetable.slot(ticket.place.section);
             let ends = [
                 slot.map(|slot| slot.sold_until_ms),
-                self.entry_ends_ms(self.ticket_class(ticket)),
+                self.entry_ends_ms(self.ticket_class(&ticket)),
                 type_end.filter(|end_ms| *end_ms > 0),
             ];
             ends.into_iter().flatten().filter(|_| self.has(Feature::LeaseLimits)).fold(until_ms, u64::min)

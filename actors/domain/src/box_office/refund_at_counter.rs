@@ -1,7 +1,5 @@
-//! `RefundAtCounter`: staff take tickets of any partner's order back, and pay the buyer from the till.
-//!
-//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method. A
-//! `Removal` is a validated plan to take tickets out of an order, with their refund.
+//! `RefundAtCounter`: staff take tickets of any partner's order back, and pay the buyer from the till. A *tender* names
+//! the clerk and the payment method.
 
 use std::sync::Arc;
 
@@ -78,8 +76,8 @@ impl Sale {
         terms: RefundTerms,
         now_ms: u64,
     ) -> Result<CounterQuote, Rejection> {
-        let plan = self.check_counter_refund(order, places, terms, now_ms.max(self.now_ms))?;
-        Ok(CounterQuote { kept: self.quote_of(&plan).kept, ..self.counter_quote(&plan, 0) })
+        let removal = self.check_counter_refund(order, places, terms, now_ms.max(self.now_ms))?;
+        Ok(CounterQuote { kept: self.quote_of(&removal).kept, ..self.counter_quote(&removal, 0) })
     }
 
     fn check_counter_refund(
@@ -97,33 +95,33 @@ impl Sale {
                 self.check_return(order, places, record.partner, now_ms)
             }
             RefundTerms::Void => {
-                let plan = self.check_staff_refund(order, places)?;
+                let removal = self.check_staff_refund(order, places)?;
                 if !self.sells_gift_cards() {
-                    self.check_unused(order, &plan.tickets)?;
+                    self.check_unused(order, &removal.tickets)?;
                 }
                 // An order from an exchange has no `Sale` entry in the till, so it cannot be voided, which would bypass
                 // the refund policy.
                 let sold = self.till_entries(order).find(|entry| entry.purpose == Purpose::Sale);
                 let until_ms = sold.map_or(0, |entry| entry.at_ms.saturating_add(VOIDABLE_MS));
-                let is_partial = !plan.remaining.is_empty();
+                let is_partial = !removal.remaining.is_empty();
                 if now_ms >= until_ms || is_partial || !self.reversals(order).is_empty() {
                     return Err(Rejection::NotReturnable { until_ms });
                 }
-                Ok(plan)
+                Ok(removal)
             }
         }
     }
 
     pub(crate) fn refund_at_counter(&mut self, cmd: &CounterRefund, changes: &mut Vec<Change>) -> CommandResult {
-        let plan = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
-        let quote = self.counter_quote(&plan, 0);
+        let removal = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
+        let quote = self.counter_quote(&removal, 0);
         quote.check(cmd.difference)?;
-        self.reserve_refunded_cards(&plan)?;
+        self.reserve_refunded_cards(&removal)?;
         let purpose = if cmd.terms == RefundTerms::Void { Purpose::Void } else { Purpose::Refund };
         let is_void_without_payout = purpose == Purpose::Void && (quote.at_counter == 0 || cmd.tender.defers_refund);
 
         let seats = self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
-            sale.with_till_entries(&cmd.tender, purpose, &[cmd.order], |sale| Ok(sale.refund(plan, changes)))
+            sale.with_till_entries(&cmd.tender, purpose, &[cmd.order], |sale| Ok(sale.refund(removal, changes)))
         })?;
         // Every void is on record, even if no money changes hands.
         if is_void_without_payout {

@@ -4,7 +4,7 @@
 //! Reports are cumulative, so repeating one is harmless. A ticket that was reclaimed before it was reported is listed
 //! as lost, and the box office owes its buyer a refund.
 //!
-//! A *lease* is an order that assigns tickets to such a box office. A ticket's *place* is its index in that order.
+//! A lease is stored as one order, and a ticket's `place` is its index in it.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;
@@ -39,7 +39,7 @@ impl Sale {
         self.checks_passed = true;
         let mut newly_lost = Vec::new();
         self.change_lease(order, |lease| {
-            // A deliberate bug for mutation tests, which is never active in production.
+            // True only in mutation tests.
             if planted(Bug::EarlierReportForgotten) {
                 lease.sold.clear();
             }
@@ -96,8 +96,9 @@ impl Sale {
     /// Returns the places of a lease that were neither reported as sold nor seen at a gate.
     pub fn unreported(&self, order: OrderId) -> Vec<u16> {
         let sold = self.lease(order).map_or(&[][..], |lease| &lease.sold);
-        let tickets = self.tickets(order).into_iter().flatten();
-        tickets
+        self.tickets(order)
+            .into_iter()
+            .flatten()
             .map(|ticket| ticket.number)
             .filter(|number| !self.ticket_record(*number).is_some_and(TicketRecord::has_entered))
             .map(|number| number.place)
@@ -109,7 +110,12 @@ impl Sale {
         self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
     }
 
-    pub(crate) fn close_lease(&mut self, order: OrderId, stage: LeaseStage, changes: &mut Vec<Change>) -> CommandResult {
+    pub(crate) fn close_lease(
+        &mut self,
+        order: OrderId,
+        stage: LeaseStage,
+        changes: &mut Vec<Change>,
+    ) -> CommandResult {
         self.checks_passed = true;
         self.change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);

@@ -3,7 +3,7 @@
 //! A reservation becomes an order of the seller who takes the money, and passes its contact on unless another is given.
 //! With a voucher, the sale is a `MakeDeal` of the partner who placed the hold, and only the rest goes through the till.
 //!
-//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
+//! A *tender* names the clerk and the payment method.
 
 use std::sync::Arc;
 
@@ -67,7 +67,7 @@ impl Sale {
                 return Err(Rejection::GroupOpen);
             }
 
-            let partner = voucher.map_or(request.partner, |_| held.hold().partner);
+            let partner = if voucher.is_some() { held.hold().partner } else { request.partner };
             let seats = if let Some((key, most)) = voucher {
                 let payer = Payer::Partner { reference: payment.clone(), most };
                 let deal = MakeDeal { order, hold, buyer: held.hold().buyer, deal: Deal::Voucher { key }, payer };

@@ -4,7 +4,7 @@
 use onsale_core::change::Change;
 use onsale_core::ids::{PartnerId, SaleId};
 
-use crate::box_office::CounterSale;
+use super::CounterSale;
 use crate::command::service::CommandResult;
 use crate::sale::Sale;
 

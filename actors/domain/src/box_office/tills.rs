@@ -89,7 +89,7 @@ impl Session {
     /// closing, or a node that has missed it, may still name the session afterwards.
     pub fn payments_max(&self, event: SaleId) -> usize {
         match self.closing().and_then(|it| it.counted.as_ref()) {
-            Some(counted) => counted.iter().find(|it| it.0 == event).map_or(0, |it| it.1 as usize),
+            Some(counted) => counted.iter().find(|(id, _)| *id == event).map_or(0, |(_, count)| *count as usize),
             None => usize::MAX,
         }
     }
@@ -98,10 +98,9 @@ impl Session {
         self.steps.iter().any(|step| step.clerk == clerk)
     }
 
-    /// Returns when the clerk last opened or joined the session.
     pub fn joined_ms(&self, clerk: &str) -> Option<u64> {
-        let own = self.steps.iter().filter(|step| step.clerk == clerk);
-        let joins = own.filter(|step| matches!(step.action, Action::Open | Action::Join));
+        let joins =
+            self.steps.iter().filter(|it| it.clerk == clerk && matches!(it.action, Action::Open | Action::Join));
         joins.map(|step| step.at_ms).max()
     }
 }
@@ -147,10 +146,10 @@ impl Tills {
             return true;
         }
         self.open.remove(&session.id);
-        let start = self.closed.range(..=session.id).next_back();
-        let start = start.map_or(0, |(start, _)| *start);
+        let start = self.closed.range(..=session.id).next_back().map_or(0, |(start, _)| *start);
         let chunk = Arc::make_mut(self.closed.entry(start).or_default());
         chunk.insert(session);
+        // Split a full chunk in half.
         if chunk.sessions.len() > CHUNK_MAX
             && let Some(&middle) = chunk.sessions.keys().nth(CHUNK_MAX >> 1)
         {
@@ -165,8 +164,7 @@ impl Tills {
 
 impl Chunk {
     fn insert(&mut self, session: &Arc<Session>) {
-        let clerks = session.steps.iter().map(|step| step.clerk.clone());
-        self.clerks.extend(clerks);
+        self.clerks.extend(session.steps.iter().map(|step| step.clerk.clone()));
         self.sessions.insert(session.id, Arc::clone(session));
     }
 }
@@ -217,8 +215,10 @@ impl Query for ListSessions {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let (tills, clerk) = (&organiser.tills, self.clerk.as_deref());
-        let chunks = tills.closed.range(..=self.first).rev();
-        let page = chunks
+        let page = tills
+            .closed
+            .range(..=self.first)
+            .rev()
             .filter(|(_, chunk)| clerk.is_none_or(|clerk| chunk.clerks.contains(clerk)))
             .flat_map(|(_, chunk)| chunk.sessions.range(..=self.first).rev())
             .map(|(_, session)| session)

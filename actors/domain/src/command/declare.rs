@@ -1,5 +1,6 @@
 //! The macros that turn the table of commands into types, encodings and dispatch. `table.rs` describes a row.
 
+/// Declares `CommandKind`, `Service` and their dispatch. The caller names the variables that its rows use.
 macro_rules! commands {
     (
         |$sale:ident, $request:ident, $partner:ident, $now_ms:ident, $changes:ident|
@@ -33,7 +34,6 @@ macro_rules! commands {
                 }
             }
 
-            /// Returns the properties of this kind of command.
             #[inline(always)]
             pub const fn about(self) -> CommandInfo {
                 match self {
@@ -90,7 +90,6 @@ macro_rules! commands {
     };
 }
 
-/// Declares `Service` and its encoding.
 macro_rules! services {
     ($(
         $number:literal $kind:ident $(

@@ -26,7 +26,6 @@ impl Sale {
         self.seasons.is_some() || !self.protocol().open.is_empty() || self.has_awaited_baskets()
     }
 
-    /// Runs the guard, then `decide`.
     #[inline(never)]
     pub(crate) fn decide_guarded(
         &mut self,
@@ -66,7 +65,7 @@ impl Sale {
     /// Refuses while any season ticket is being bought or cancelled, or an exchange has pinned a cart.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
         if !self.basket_holds().is_empty()
-            || self.seasons.iter().any(|it| !it.is_idle())
+            || self.seasons.as_ref().is_some_and(|seasons| !seasons.is_idle())
             || self.exchange_holds().next().is_some()
         {
             return Err(Rejection::SeasonUnderWay);

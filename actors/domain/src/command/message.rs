@@ -1,132 +1,140 @@
 //! The messages that actors send each other. They contain no personal data, so an erasure need not reach them.
+//!
+//! To *restate* is to send again what a restore may have lost. `orders::purchase` explains lenders and borrowers.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use onsale_core::change::Change;
-use onsale_core::ids::SaleId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::stored;
 
 use crate::administration::series::{Edit, SeriesDetails};
 use crate::event::directory::DirectoryEntry;
+use crate::money::gift_cards;
+use crate::orders::purchase::ShareId;
+use crate::packages::seasons::card::{Card, CardId};
 use crate::promotions::shared_codes::{ToEvent, ToOrganiser};
 use crate::protocol::{Serial, TransactionId, Update};
+use crate::reconciliation::bank;
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// From an organiser to a date of a series.
+    /// From an organiser to an event of a series.
     SeriesUpdate {
-        details: std::sync::Arc<SeriesDetails>,
+        details: Arc<SeriesDetails>,
         edit: Option<Edit>,
-        /// The date may have received the edit before.
+        /// The event may have received the edit before.
         is_restated: bool,
-        /// All dates that carry out the edit, so that any of them can restate it.
-        selected: std::sync::Arc<std::collections::BTreeSet<SaleId>>,
+        /// All events that carry out the edit, so that any of them can restate it.
+        selected: Arc<BTreeSet<SaleId>>,
     },
-    /// From a date to its organiser, after a loss of data.
+    /// From an event to its organiser, after a loss of data.
     RestatedEdit {
-        details: std::sync::Arc<SeriesDetails>,
+        details: Arc<SeriesDetails>,
         received: crate::administration::series::inbox::ReceivedEdit,
     },
-    /// From a date to its organiser: the outcome of an edit.
+    /// From an event to its organiser: the outcome of an edit.
     SeriesReport {
         id: u128,
         report: Vec<u8>,
     },
-    /// From a date to its organiser, after a loss of data.
+    /// From an event to its organiser, after a loss of data.
     InheritedDetails {
-        details: std::sync::Arc<SeriesDetails>,
+        details: Arc<SeriesDetails>,
     },
     /// From the new event of a buyer's exchange to the old one.
     ExchangeRequest {
-        exchange: std::sync::Arc<crate::exchanges::between_events::Exchange>,
+        exchange: Arc<crate::exchanges::between_events::Exchange>,
         email_changes: u32,
     },
-    /// The reply, unless the exchange succeeds.
+    /// The reply if the exchange fails.
     ExchangeRefusal {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
         why: onsale_core::rejection::Rejection,
     },
     /// From an event that lacks an order, to the event of the order before it.
     WatchOrphan {
         id: crate::protocol::orphans::WatchId,
-        plan: std::sync::Arc<crate::protocol::Plan>,
+        plan: Arc<crate::protocol::Plan>,
     },
     /// The reply, to the orphan's old event, if the buyer has that order or its money.
     ReverseOrphan {
         id: TransactionId,
     },
-    /// To the first event of a basket: the sender's date needs the money by this time.
+    /// To the first event of a basket: the sender needs the money by this time.
     PayBy {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
         until_ms: u64,
     },
     /// From an organiser to an event: an order's share of the bank booking `id`.
     BankShare {
         id: u128,
         currency: [u8; 3],
-        share: crate::reconciliation::bank::Share,
+        share: bank::Share,
         /// Days since 1970.
         booked_on: Option<u32>,
     },
-    /// The reply, unless the order counts it.
+    /// The reply if the order does not accept the share.
     BankShareRefused {
         id: u128,
-        share: crate::reconciliation::bank::Share,
+        share: bank::Share,
     },
     /// From an organiser to an event: all undecided debits that concern an order, as positive amounts.
     OpenDebits {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
         debits: Vec<onsale_core::orders::Money>,
     },
-    /// Asks an organiser for them, after a loss of data.
+    /// Asks an organiser for `OpenDebits`, after a loss of data.
     OpenDebitsRequest {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
     },
     /// From a lender to its borrower.
     ShareSuspension {
-        id: crate::orders::purchase::ShareId,
+        id: ShareId,
         is_suspended: bool,
     },
-    /// From an event to the directory.
     DirectoryEntry {
         entry: DirectoryEntry,
         test_mode: bool,
     },
     /// What is left of the sender's share of each season ticket's payment.
     SeasonShares {
-        shares: Vec<(onsale_core::ids::OrderId, i64)>,
+        shares: Vec<(OrderId, i64)>,
     },
     /// From the first event of season tickets to their other `events`.
     SeasonKey {
         key: Option<u128>,
-        events: std::collections::BTreeSet<SaleId>,
+        events: BTreeSet<SaleId>,
     },
     SeasonCards {
         first: SaleId,
-        cards: Vec<(crate::packages::seasons::card::CardId, crate::packages::seasons::card::Card)>,
+        cards: Vec<(CardId, Card)>,
     },
     /// From an event that sent invitations to renew, to the events of the new season.
     RevokeRenewalCodes {
-        email_changes: Vec<(onsale_core::ids::OrderId, u32)>,
+        email_changes: Vec<(OrderId, u32)>,
     },
     /// From a borrower to its lender: what is left of its shares.
     ShareBalances {
-        shares: Vec<(crate::orders::purchase::ShareId, crate::orders::purchase::Share)>,
+        shares: Vec<(ShareId, crate::orders::purchase::Share)>,
     },
     /// From a lender to its borrower: what has happened to the source of a share.
     ShareClaim {
-        id: crate::orders::purchase::ShareId,
+        id: ShareId,
         claim: crate::orders::purchase::Claim,
         /// The refunds of the share that a lost dispute has replaced.
         replaced: Vec<onsale_core::orders::Span>,
     },
     /// From the new event of an exchange to the old one: the tickets have ended in a cancelled event.
     RefundExchangeFee {
-        order: onsale_core::ids::OrderId,
-        child: onsale_core::ids::OrderId,
+        order: OrderId,
+        child: OrderId,
     },
     /// From the first event of a season ticket whose dispute is lost: how much of the receiver's refunds stands.
     SeasonRefunds {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
         amount: i64,
     },
     /// From an event without a part of a reversed season ticket. A receiver without one passes it on to the `rest`.
@@ -135,7 +143,7 @@ pub enum Message {
         rest: Vec<SaleId>,
     },
     SeasonDispute {
-        order: onsale_core::ids::OrderId,
+        order: OrderId,
         status: crate::orders::season_part::DisputeStatus,
     },
     Offer {
@@ -143,20 +151,20 @@ pub enum Message {
         body: ToEvent,
     },
     ShareRefundDue {
-        id: crate::orders::purchase::ShareId,
+        id: ShareId,
         due: i64,
     },
     Basket {
-        basket: std::sync::Arc<crate::orders::basket_part::Basket>,
+        basket: Arc<crate::orders::basket_part::Basket>,
         update: crate::packages::baskets::BasketUpdate,
     },
     /// From an event to its organiser.
     GiftCardReport {
-        report: crate::money::gift_cards::Report,
+        report: gift_cards::Report,
     },
     GiftCardReply {
-        id: crate::money::gift_cards::EntryId,
-        reply: crate::money::gift_cards::Reply,
+        id: gift_cards::EntryId,
+        reply: gift_cards::Reply,
     },
     /// Asks an event for a complete report, after a loss of data.
     GiftCardRecount,

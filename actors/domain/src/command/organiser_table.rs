@@ -37,10 +37,10 @@ macro_rules! with_organiser_commands {
             { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
             seasons: Ok(()), apply: $sale.organiser_mut()?.adopt_records(sessions, halls, *is_last);
         194 UpdateCustomers "update_customers" Leader Neither Repeated Other 4 =>
-            { update: Box<crate::customers::Update> }
+            { update: Box<customers::Update> }
             seasons: Ok(()), apply: $sale.update_customers(update);
         195 EraseCustomers "erase_customers" Leader Neither Repeated Other 4 =>
-            { update: Box<crate::customers::Update> }
+            { update: Box<customers::Update> }
             seasons: Ok(()), apply: $sale.erase_customers(update);
         196 MergeCustomers "merge_customers" Operator Neither Remembered Other 4 =>
             { customer: u64, duplicate: u64 }
@@ -60,7 +60,7 @@ macro_rules! with_organiser_commands {
             { is_test: bool, number: u32, is_honoured: bool }
             seasons: Ok(()), apply: $sale.honour_gift_card(*is_test, *number, *is_honoured);
         206 CreateMailing "create_mailing" Operator Neither Repeated Other 4 =>
-            { content: Box<crate::customers::mailings::Content> }
+            { content: Box<customers::mailings::Content> }
             seasons: Ok(()), apply: $sale.create_mailing(content);
         207 CancelMailing "cancel_mailing" Operator Neither Repeated Other 4 =>
             { id: u128 }
@@ -69,10 +69,10 @@ macro_rules! with_organiser_commands {
             { id: u128 }
             seasons: Ok(()), apply: $sale.organiser_mut()?.mailings.resume_mailing(*id);
         209 RecordMailing "record_mailing" Leader Neither Repeated Other 4 =>
-            { progress: Box<crate::customers::mailings::Progress> }
+            { progress: Box<customers::mailings::Progress> }
             seasons: Ok(()), apply: $sale.record_mailing(progress);
         232 CheckMailing "check_mailing" Leader Neither Repeated Other 4 =>
-            { id: u128, events: crate::customers::mailings::Events }
+            { id: u128, events: customers::mailings::Events }
             seasons: Ok(()), apply: $sale.organiser_mut()?.mailings.check_mailing(*id, events);
         210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
             { map_version: u64, events: crate::promotions::shared_codes::offers::Events }
@@ -87,10 +87,10 @@ macro_rules! with_organiser_commands {
             { offer: Serial }
             seasons: Ok(()), apply: $sale.end_offer(*offer);
         214 WriteBookings "write_bookings" Operator Neither Repeated Other 4 =>
-            { version: u64, bookings: Vec<Arc<crate::reconciliation::bank::Booking>>, texts: crate::reconciliation::bank::Texts }
+            { version: u64, bookings: Vec<Arc<bank::Booking>>, texts: bank::Texts }
             seasons: Ok(()), apply: $sale.write_bookings(*version, bookings, texts);
         215 ConfirmConsent "confirm_consent" Leader Neither Repeated Other 4 =>
-            { key: u128, source: Box<crate::customers::consents::Source>, envelope: Arc<Envelope> }
+            { key: u128, source: Box<customers::consents::Source>, envelope: Arc<Envelope> }
             seasons: Ok(()), apply: $sale.confirm_consent(*key, **source, envelope);
         216 WithdrawConsents "withdraw_consents" Operator Neither Repeated Other 4 =>
             { keys: Vec<u128>, by_staff: bool }
@@ -102,13 +102,13 @@ macro_rules! with_organiser_commands {
             { keys: Vec<u128> }
             seasons: Ok(()), apply: $sale.erase_consents(keys);
         217 ChangeTags "change_tags" Operator Neither Remembered Other 4 =>
-            { change: Box<crate::customers::tags::TagChange> }
+            { change: Box<customers::tags::TagChange> }
             seasons: Ok(()), apply: $sale.organiser_mut()?.change_tags(change);
         218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
             { layout: String, mapping: String }
             seasons: Ok(()), apply: $sale.save_mapping(layout, mapping);
         219 CountVisits "count_visits" Leader Neither Repeated Other 4 =>
-            { shop: PartnerId, report: u128, events: Vec<(SaleId, crate::customers::visits::Visits)> }
+            { shop: PartnerId, report: u128, events: Vec<(SaleId, customers::visits::Visits)> }
             seasons: Ok(()), apply: $sale.count_visits(*shop, *report, events);
     } };
 }

@@ -32,7 +32,7 @@ impl Service {
     pub(super) fn level(&self) -> u32 {
         let level = self.kind().about().level.max(self.extensions_level());
         match self {
-            Service::MakeDeal { ask } if matches!(ask.payer, Payer::Quoted { .. }) => {
+            Service::MakeDeal { params } if matches!(params.payer, Payer::Quoted { .. }) => {
                 level.max(Feature::QuotedDeals.level())
             }
             Service::HoldAtCounter { cart, .. } if !cart.sections.is_empty() => {

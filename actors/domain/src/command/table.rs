@@ -3,7 +3,7 @@
 //!
 //! A row begins with the number, the kind and the columns of `CommandInfo`: the name, who sends it, whether it can take
 //! or free seats, whether a retry gets the `Remembered` result or is safely `Repeated`, its category in metrics, and
-//! the log level (format version) that introduced it. After `=>` follow:
+//! the log level that introduced it. After `=>` follow:
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
 //! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.
@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use onsale_core::change::Change;
 use onsale_core::check_in::Scan;
-use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, VisitorId};
 use onsale_core::orders::{ChargeName, Dispute, Money, OutsideRefund};
 use onsale_core::outcome::SeatRun;
 use onsale_core::payment_reference::PaymentReference;
@@ -33,20 +33,26 @@ use crate::administration::halls::Hall;
 use crate::administration::import::{Manifest, Step};
 use crate::box_office::tills::Session;
 use crate::box_office::{CounterRefund, CounterSale};
+use crate::customers;
 use crate::event::policy::Policy;
 use crate::event::schedule::Schedule;
 use crate::exchanges::between_events::Exchange;
 use crate::exchanges::make_deal::{CounterExchange, MakeDeal};
 use crate::exchanges::{AddOnHold, ExchangeBuyer, RebookStep};
+use crate::holds::BuyerCheckout;
+use crate::holds::buyer_limits::{BuyerCheck, EmailTags};
 use crate::holds::cart::CounterCart;
 use crate::money::Creditor;
 use crate::orders::outbox::{Attempts, Delivery};
 use crate::orders::season_part::{DisputeStatus, Terms};
 use crate::orders::till::Tender;
 use crate::orders::vault::{DisclosureKind, Envelope, Terms as Privacy};
+use crate::packages::seasons::renewal;
 use crate::payments::PaymentNote;
 use crate::payments::slow::Transfer;
+use crate::promotions::memberships;
 use crate::protocol::{Batch, Refusal, Serial};
+use crate::reconciliation::bank;
 use crate::returns::ManualRefund;
 use crate::sale::Sale;
 use crate::tickets::{Resolution, TicketDetails};
@@ -71,8 +77,8 @@ with_organiser_commands! {
         seasons: sale.check_returnable_alone(*order, partner, sale.now_ms),
         apply: sale.return_tickets(partner, *order, places, *refund_least, changes);
     12 MakeDeal "make_deal" Partner Frees Remembered Other 2 =>
-        { ask: MakeDeal }
-        seasons: sale.guard_deal(ask, partner), apply: sale.make_deal(request, ask, changes);
+        { params: MakeDeal }
+        seasons: sale.guard_deal(params, partner), apply: sale.make_deal(request, params, changes);
     13 GiveTicket "give_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>> }
         // A transfer could invalidate a pending season cancellation that this event has already agreed to.
@@ -360,20 +366,20 @@ with_organiser_commands! {
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(*id, step, changes);
     133 CorrectContact "correct_contact" Partner Neither Repeated Other 4 =>
-        { correction: crate::customers::Correction }
+        { correction: customers::Correction }
         seasons: Ok(()), apply: sale.correct_order_contact(correction);
     134 DisownOrder "disown_order" Partner Neither Repeated Other 4 =>
         { order: OrderId, contact: u128, is_disowned: bool }
         seasons: Ok(()), apply: sale.disown_order(*order, *contact, *is_disowned);
     138 RequestExchange "request_exchange" Partner Frees Repeated Other 4 =>
         { exchange: Arc<Exchange>, provider: ShortString, email_changes: u32, contact: Option<Arc<Envelope>>,
-          check: Option<crate::holds::buyer_limits::BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
+          check: Option<BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: sale.guard_exchange_request(exchange, partner),
         apply: sale.request_exchange(request, exchange, *provider,
             ExchangeBuyer { contact: contact.as_ref(), holders, email_changes: *email_changes, check: *check },
             changes);
     139 HoldAddOns "hold_add_ons" Partner Neither Remembered Other 4 =>
-        { order: OrderId, hold: HoldId, buyer: onsale_core::ids::BuyerId, lines: Vec<onsale_core::hold_request::HoldLine>,
+        { order: OrderId, hold: HoldId, buyer: BuyerId, lines: Vec<onsale_core::hold_request::HoldLine>,
           options: Box<onsale_core::price::PurchaseOptions> }
         seasons: Ok(()),
         apply: sale.hold_add_ons(request, *order, AddOnHold { hold: *hold, buyer: *buyer, lines, options }, changes);
@@ -388,15 +394,17 @@ with_organiser_commands! {
             contact: Arc<Envelope>,
             holders: Vec<(u16, Arc<Envelope>)>,
             group: u64,
-            check: crate::holds::buyer_limits::BuyerCheck,
+            check: BuyerCheck,
             is_transfer: bool,
         }
         seasons: sale.check_unclaimed(*order),
-        apply: sale.describe_buyer(request, (*order, *hold, *group), contact, holders, (*check, *is_transfer), changes);
+        apply: sale.describe_buyer(request,
+            BuyerCheckout { order: *order, hold: *hold, group: *group, check: *check, is_transfer: *is_transfer },
+            contact, holders, changes);
     142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
-        { hold: HoldId, inbox: crate::holds::buyer_limits::Inbox } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
+        { hold: HoldId, email: EmailTags } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
         seasons: sale.check_unpinned_hold(*hold, partner),
-        apply: sale.drop_used_discounts(partner, *hold, *inbox, used_elsewhere);
+        apply: sale.drop_used_discounts(partner, *hold, *email, used_elsewhere);
     143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
         { resets: u32, orders: crate::money::invoicing::FiledInvoices }
         seasons: Ok(()), apply: sale.record_invoices(*resets, orders);
@@ -431,7 +439,7 @@ with_organiser_commands! {
         seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, *order, *place, *gift, *by_giver);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
-            hold: HoldId, buyer: onsale_core::ids::BuyerId, contact: Arc<Envelope>, is_verified: bool,
+            hold: HoldId, buyer: BuyerId, contact: Arc<Envelope>, is_verified: bool,
             wanted: crate::exchanges::waitlist::Wanted,
         }
         seasons: Ok(()), apply: sale.wait_for_tickets(request, *hold, *buyer, contact, *is_verified, wanted);
@@ -443,21 +451,21 @@ with_organiser_commands! {
             None => sale.change_waitlist_place(partner, *hold, *tickets),
         };
     157 ChangeMemberships "change_memberships" Operator Neither Repeated Other 4 =>
-        { change: crate::promotions::memberships::MembershipChange }
+        { change: memberships::MembershipChange }
         seasons: Ok(()), apply: sale.change_memberships(change);
     158 AttachMember "attach_member" Partner Neither Repeated Other 4 =>
-        { hold: HoldId, member: Option<Box<crate::promotions::memberships::Member>> }
+        { hold: HoldId, member: Option<Box<memberships::Member>> }
         seasons: Ok(()), apply: sale.attach_member(partner, *hold, member.as_deref());
     159 RecordVisit "record_visit" Operator Neither Repeated Other 4 =>
-        { card: u64, visit: crate::promotions::memberships::Visit } [1 needs_place: bool => CardPlaces]
+        { card: u64, visit: memberships::Visit } [1 needs_place: bool => CardPlaces]
         seasons: Ok(()), apply: sale.record_visit(*card, *visit, *needs_place, changes);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
-        { ask: Box<CounterRefund> }
+        { params: Box<CounterRefund> }
         // The command runs the season checks itself, because its quote needs them too.
-        seasons: Ok(()), apply: sale.refund_at_counter(ask, changes);
+        seasons: Ok(()), apply: sale.refund_at_counter(params, changes);
     161 ExchangeAtCounter "exchange_at_counter" Operator Frees Remembered Other 3 =>
-        { ask: Box<CounterExchange> }
-        seasons: sale.check_unclaimed(ask.new_order), apply: sale.exchange_at_counter(ask, changes);
+        { params: Box<CounterExchange> }
+        seasons: sale.check_unclaimed(params.new_order), apply: sale.exchange_at_counter(params, changes);
     162 Rebook "rebook" Operator Frees Repeated Other 3 =>
         { step: Box<RebookStep> }
         // The command runs the season checks itself, because its quote needs them too.
@@ -469,13 +477,13 @@ with_organiser_commands! {
         apply: sale.sell_season_at_counter(partner, CounterSale { hold: *hold, order: *order, payment, tender },
             events, prices, changes);
     164 OfferRenewals "offer_renewals" Operator Frees Repeated Other 4 =>
-        { period: crate::packages::seasons::renewal::Period, offers: Vec<crate::packages::seasons::renewal::Offer> }
+        { period: renewal::Period, offers: Vec<renewal::Offer> }
         seasons: Ok(()), apply: sale.offer_renewals(period, offers, changes);
     165 InviteRenewals "invite_renewals" Operator Neither Repeated Other 4 =>
-        { invitation: Arc<crate::packages::seasons::renewal::Invitation>, orders: Vec<OrderId> }
+        { invitation: Arc<renewal::Invitation>, orders: Vec<OrderId> }
         seasons: Ok(()), apply: sale.invite_renewals(invitation, orders);
     166 HoldRenewal "hold_renewal" Partner Frees Remembered Other 4 =>
-        { hold: HoldId, buyer: onsale_core::ids::BuyerId, code: u128, cart: Box<CounterCart> }
+        { hold: HoldId, buyer: BuyerId, code: u128, cart: Box<CounterCart> }
         seasons: Ok(()), apply: sale.hold_renewal(request, *hold, *buyer, *code, cart, changes);
     167 ReserveGiftCard "reserve_gift_card" Partner Neither Repeated Other 4 =>
         { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }

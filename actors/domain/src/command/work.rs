@@ -1,4 +1,5 @@
-//! The kinds of transaction, and what each must implement.
+//! The kinds of transaction between actors, and the `Part` trait that each implements for `protocol`'s two-phase
+//! commit.
 
 use onsale_core::change::Change;
 use onsale_core::ids::{OrderId, SaleId};
@@ -66,7 +67,7 @@ impl Plan {
     }
 }
 
-/// Tells a part which actor and transaction it runs in.
+/// The actor and the transaction in which a part runs.
 pub(crate) struct Context<'a> {
     pub actor: SaleId,
     pub id: TransactionId,
@@ -91,8 +92,8 @@ pub(crate) trait Part {
         None
     }
 
-    /// Reserves what `commit` needs, so that nothing can make it fail. The coordinator's own command does this before it
-    /// calls `begin_transaction`.
+    /// Reserves what `commit` needs, so that nothing can make it fail. The coordinator's own command does this before
+    /// it calls `begin_transaction`.
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection>;
 
     /// Lets the coordinator abort although all participants are prepared.
@@ -106,8 +107,8 @@ pub(crate) trait Part {
     /// Releases a prepared part.
     fn abort(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal);
 
-    /// Tells the coordinator that all participants have settled. The resolver can repeat this, even if the coordinator's
-    /// own part is lost.
+    /// Tells the coordinator that all participants have settled. The resolver can repeat this, even if the
+    /// coordinator's own part is lost.
     fn finish(&self, _sale: &mut Sale, _cx: &mut Context<'_>) {}
 
     /// Returns whether the actor's state shows that this very part was committed, whatever has happened to it since.

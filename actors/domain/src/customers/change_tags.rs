@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use onsale_core::rejection::Rejection;
 
+use super::tags::TagChange;
 use crate::command::service::{CommandResult, success};
-use crate::customers::tags::TagChange;
 use crate::sale::organiser::Organiser;
 
 impl Organiser {

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
+use super::Key;
+use super::consents::Source;
 use crate::command::service::{CommandResult, success};
-use crate::customers::Key;
-use crate::customers::consents::Source;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 

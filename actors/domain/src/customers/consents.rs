@@ -1,4 +1,4 @@
-//! Confirmed consents to marketing. A consent belongs to one key, so no merge or correction gives it to another address.
+//! Confirmed consents to marketing. Each belongs to one *key* (a hashed address), and no merge or correction moves it.
 //!
 //! Its address, name and wording are an envelope in the organiser's vault. An active consent keeps its key alive without
 //! any contact. A withdrawn one stays as evidence until the key ends. A *suppressed* one is still active, but gets no
@@ -137,9 +137,7 @@ impl Customers {
     }
 
     pub(crate) fn suppress(&mut self, key: Key, now_ms: u64) {
-        let Some(consent) = self.consents_of(key).find(Consent::gets_campaigns) else {
-            return;
-        };
+        let Some(consent) = self.consents_of(key).find(Consent::gets_campaigns) else { return };
         self.consents.remove(&(key, consent));
         self.consents.insert((key, Consent { suppressed_ms: Some(now_ms), ..consent }));
     }
@@ -236,9 +234,9 @@ impl Query for ListSubscribers {
 
     fn run_with_vault(&self, organiser: &Organiser, vault: &Vault) -> Self::Output {
         let (all, mut page) = (&organiser.customers, Vec::new());
-        let rest = all.subscribers_from(self.after.unwrap_or(0));
-        for (seen, (key, consent)) in rest.filter(|(key, _)| Some(*key) != self.after).enumerate() {
-            if self.segment.as_ref().is_none_or(|it| all.is_in(it, key)) {
+        let remaining = all.subscribers_from(self.after.unwrap_or(0));
+        for (seen, (key, consent)) in remaining.filter(|(key, _)| Some(*key) != self.after).enumerate() {
+            if self.segment.as_ref().is_none_or(|it| all.is_in_segment(it, key)) {
                 page.extend(consent.sealed(key, vault));
             }
             if page.len() >= self.count as usize || seen >= SCAN_MAX {

@@ -1,17 +1,20 @@
-//! The event's side of customers: its contacts, what each of them stands for, and the updates that mirror them.
+//! An event's side of the organiser's customer list. It finds the contacts in the event's vault, describes their
+//! purchases, and builds the updates for the organiser's copy (the *mirror*), which has a checksum for each block.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::stored;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{BLOCK_BITS, BLOCKS_MAX, Block, Key, Mirror, Update, numbers_in};
 use crate::command::Service;
 use crate::event::policy::SellerKind;
+use crate::holds::buyer_limits::elsewhere::Purchase;
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
+use crate::promotions::memberships::{CardKey, CardSelection, Member};
 use crate::sale::Sale;
 
 /// One line of a customer's history.
@@ -56,13 +59,9 @@ pub enum NodeCall {
     /// Brings the organiser's mirrors up to date. A quick call may look only for new contacts.
     Feed { organiser: String, events: Vec<SaleId>, is_quick: bool },
     /// Returns the `PlanCards` of a membership plan, or `None` for another event.
-    Cards { selection: crate::promotions::memberships::CardSelection },
+    Cards { selection: CardSelection },
     /// Returns the membership with the best offer in an event, and its member tickets left apart from a hold.
-    Benefit {
-        members: Vec<crate::promotions::memberships::Member>,
-        channel: onsale_core::ids::ChannelId,
-        hold: Option<onsale_core::ids::HoldId>,
-    },
+    Benefit { members: Vec<Member>, channel: ChannelId, hold: Option<HoldId> },
     /// Files the orders' invoices, and returns them with the actor whose vault has their customers.
     Invoices { orders: Vec<OrderId>, replaces_receipt: bool },
     /// Returns, for each list of filters, the `Buyers` who have a ticket that any of them matches.
@@ -70,15 +69,15 @@ pub enum NodeCall {
     /// Returns the keys of an event's own vouchers.
     Vouchers,
     /// Returns whether any of these membership cards was used for an event.
-    CardUse { cards: Vec<crate::promotions::memberships::CardKey> },
+    CardUse { cards: Vec<CardKey> },
     /// Returns the `Holders` among these contacts.
-    Holders { numbers: Vec<u32>, filter: crate::customers::mailings::Filter, with_envelopes: bool },
+    Holders { numbers: Vec<u32>, filter: super::mailings::Filter, with_envelopes: bool },
     /// Returns the `Demand` of a purchase, or `None` if its payment has started.
-    Demand { purchase: crate::holds::buyer_limits::elsewhere::Purchase },
+    Demand { purchase: Purchase },
     /// Returns the `Usage` of a person's inboxes, apart from a purchase.
-    Usage { purchase: crate::holds::buyer_limits::elsewhere::Purchase, inboxes: Vec<crate::holds::buyer_limits::Inbox> },
+    Usage { purchase: Purchase, inboxes: Vec<crate::holds::buyer_limits::EmailTags> },
     /// Returns the label of a required question that a hold's buyer has not answered, if there is one.
-    Unanswered { hold: onsale_core::ids::HoldId, answered: Vec<(u16, String)> },
+    Unanswered { hold: HoldId, answered: Vec<(u16, String)> },
     /// Returns a list of [`Contact`].
     Read { selection: Selection, viewer: Option<Viewer> },
 }
@@ -182,11 +181,11 @@ impl Sale {
         let end = known.last_key_value().map_or(0, |(index, _)| index.saturating_add(1)).max(self.contact_blocks());
         let mut changed = Vec::new();
         for index in blocks.start..blocks.end.min(end) {
-            let mut scanned = Scanned::empty(index);
-            scanned.block.checksum = self.block_checksum(index);
-            if scanned.block.checksum == known.get(&index).copied().unwrap_or(0) {
+            let checksum = self.block_checksum(index);
+            if checksum == known.get(&index).copied().unwrap_or(0) {
                 continue;
             }
+            let mut scanned = Scanned { block: Block { index, checksum, ..Block::default() }, envelopes: Vec::new() };
             for number in numbers_in(index) {
                 if let Some(entry) = self.current_contact(number) {
                     // The former contact of an unpaid order has left the vault.
@@ -274,10 +273,6 @@ impl Sale {
 }
 
 impl Scanned {
-    fn empty(index: u32) -> Scanned {
-        Scanned { block: Block { index, ..Block::default() }, envelopes: Vec::new() }
-    }
-
     pub fn with_keys<E>(mut self, key_of: impl Fn(PartnerId, &Envelope) -> Result<Option<Key>, E>) -> Result<Block, E> {
         for (number, partner, envelope) in self.envelopes {
             self.block.contacts.extend(key_of(partner, &envelope)?.map(|key| (number, key)));

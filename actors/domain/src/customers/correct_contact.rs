@@ -56,16 +56,12 @@ impl Sale {
             return success();
         }
 
+        // Store the new contact: for a paid order, an ended one, or one that awaits its payment.
         match seller {
             Some(seller) if self.is_paid(order) => {
                 self.describe_order(seller, order, Some(contact), &String::new())?;
             }
-            Some(_) => {
-                self.checks_passed = true;
-                let entry = VaultEntry::new(old.partner, Origin::Order { order }, contact, self.now_ms);
-                let new = self.vault.store(VaultEntry { by_staff: old.by_staff, replaces: Some(number), ..entry });
-                self.change_after_sale_record(order, |record| record.contact = Some(new));
-            }
+            Some(_) => self.replace_contact(order, number, contact)?,
             None => {
                 self.checks_passed = true;
                 self.vault.remove(number);
@@ -101,19 +97,19 @@ impl Sale {
 
     /// Removes the details of abandoned attempts to pay for the same hold, which have the old address too.
     fn drop_earlier_attempts(&mut self, order: OrderId, origin: Origin, mail: Tag) {
-        let own = match origin {
+        let own_hold = match origin {
             Origin::Checkout { hold, .. } => hold,
             _ => self.orders.get(order).map(|it| it.hold),
         };
         let attempt = |number| match self.vault.get(number)?.origin {
-            Origin::Checkout { order, hold, .. } if hold.is_some() && hold == own => Some(order),
+            Origin::Checkout { order, hold, .. } if hold.is_some() && hold == own_hold => Some(order),
             _ => None,
         };
         for attempt in Vec::from_iter(self.vault.tagged(mail, 0).filter_map(attempt)) {
             if attempt != order && !self.is_awaited(attempt) {
                 self.take_checkout(
                     attempt,
-                    |_, entry| matches!(entry.origin, Origin::Checkout { hold, .. } if hold == own),
+                    |_, entry| matches!(entry.origin, Origin::Checkout { hold, .. } if hold == own_hold),
                 );
             }
         }
@@ -140,10 +136,10 @@ impl Sale {
         }
     }
 
-    /// Returns the orders of the same purchase that this event, `own`, knows of. They may know of further ones.
-    pub fn purchase_neighbours(&self, own: SaleId, order: OrderId) -> BTreeSet<(SaleId, OrderId)> {
+    /// Returns the orders of the same purchase that this `event` knows of. They may know of further ones.
+    pub fn purchase_neighbours(&self, event: SaleId, order: OrderId) -> BTreeSet<(SaleId, OrderId)> {
         let mut found = BTreeSet::from_iter(self.linked_orders(order));
-        found.extend(self.exchange_family(order).into_iter().map(|it| (own, it)));
+        found.extend(self.exchange_family(order).into_iter().map(|it| (event, it)));
         if let Some(season) = self.season(order).filter(|it| it.standing != SeasonStatus::Unsold) {
             found.extend(season.others.iter().chain([&season.terms.first]).map(|it| (*it, order)));
         }

@@ -12,8 +12,7 @@ use crate::sale::Sale;
 impl Sale {
     /// `contact` is the fingerprint of the contact that the calling node has checked.
     pub(crate) fn disown_order(&mut self, order: OrderId, contact: u128, is_disowned: bool) -> CommandResult {
-        let current = self.contact_entry(order);
-        if current.is_none_or(|it| it.envelope.fingerprint() != contact) {
+        if self.contact_entry(order).is_none_or(|it| it.envelope.fingerprint() != contact) {
             return Err(Rejection::UnknownOrder);
         }
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use super::Key;
 use crate::command::service::{CommandResult, success};
-use crate::customers::Key;
 use crate::sale::Sale;
 
 impl Sale {
@@ -11,9 +11,7 @@ impl Sale {
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.erase_consents(*key)));
         self.organiser_mut()?.drop_erased_recipients();
-        let erased = self.vault.erase(&envelopes);
-        let header = self.vault.header_mut();
-        header.erased = header.erased.saturating_add(erased);
+        self.vault.erase_and_count(&envelopes);
         success()
     }
 }

@@ -239,7 +239,7 @@ impl Mailings {
 
     pub(crate) fn needs_tag(&self, id: u32) -> bool {
         self.all.iter().any(|it| {
-            it.is_open() && matches!(&it.content.audience, Audience::Subscribers { tag: Some(tag) } if tag.0 == id)
+            it.is_open() && matches!(it.content.audience, Audience::Subscribers { tag: Some((tag, _)) } if tag == id)
         })
     }
 
@@ -274,7 +274,6 @@ fn first_counted_hour(now_ms: u64) -> u64 {
 }
 
 impl Organiser {
-    /// Removes the keys of erased customers from the mailings.
     pub(crate) fn drop_erased_recipients(&mut self) {
         let is_known = |key: &Key| self.customers.id_of_key(*key).is_some();
         for mailing in &mut self.mailings.all {
@@ -336,8 +335,11 @@ impl Query for ListPaused {
     type Output = Vec<Option<SaleId>>;
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let all = organiser.mailings.all.iter();
-        all.filter(|it| it.status == Status::Paused)
+        organiser
+            .mailings
+            .all
+            .iter()
+            .filter(|it| it.status == Status::Paused)
             .map(|it| match it.content.audience {
                 Audience::Holders { event, .. } => Some(event),
                 Audience::Subscribers { .. } => None,

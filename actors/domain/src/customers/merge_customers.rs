@@ -1,20 +1,16 @@
-//! `MergeCustomers`: gives a duplicate's keys to another customer.
-
-use onsale_core::rejection::Rejection;
+//! `MergeCustomers`: gives a duplicate customer's keys (hashed addresses) to another customer.
 
 use super::{CHANGED, CustomerId, Customers};
-use crate::command::service::{CommandResult, success};
+use crate::command::service::{CommandResult, check_len, success};
 
-const KEYS_MAX: u32 = 50;
+const KEYS_MAX: usize = 50;
 
 impl Customers {
     pub(crate) fn merge_customers(&mut self, customer: CustomerId, duplicate: CustomerId) -> CommandResult {
         if customer == duplicate || !self.has(customer) || !self.has(duplicate) {
             return Err(CHANGED);
         }
-        if self.keys_of(customer).chain(self.keys_of(duplicate)).count() > KEYS_MAX as usize {
-            return Err(Rejection::TooMuchToKeep { max: KEYS_MAX });
-        }
+        check_len(self.keys_of(customer).chain(self.keys_of(duplicate)).count(), KEYS_MAX)?;
         // An only key is the one that staff chose to keep, even if it once came from a duplicate.
         if let &[(key, _)] = Vec::from_iter(self.keys_of(customer)).as_slice() {
             self.link(key, customer, false);

@@ -1,4 +1,5 @@
-//! Reads of an organiser's customers.
+//! Queries for an organiser's customers, and for the checksums that show whether its copy of the events' contacts (the
+//! *mirrors*) is up to date.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,19 +61,19 @@ impl Query for FindCustomers {
     type Output = (u32, Vec<Customer>);
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let all = &organiser.customers;
-        let mut total = all.count;
+        let customers = &organiser.customers;
+        let mut total = customers.count;
         let ids: BTreeSet<CustomerId> = match &self.lookup {
             Lookup::Filtered { from, count, segment, only_subscribed } => {
-                let mut members = all.members(segment.as_ref());
-                members.retain(|id| !*only_subscribed || all.subscriptions(*id) > 0);
+                let mut members = customers.members(segment.as_ref());
+                members.retain(|id| !*only_subscribed || customers.subscriptions(*id) > 0);
                 total = members.len() as u32;
                 members.range(..=*from).rev().take(*count as usize).copied().collect()
             }
-            Lookup::Id { id } => all.has(*id).then_some(*id).into_iter().collect(),
-            Lookup::Keys { keys } => keys.iter().filter_map(|key| Some(all.owner(*key)?.0)).collect(),
+            Lookup::Id { id } => customers.has(*id).then_some(*id).into_iter().collect(),
+            Lookup::Keys { keys } => keys.iter().filter_map(|key| customers.id_of_key(*key)).collect(),
             Lookup::Newest { from, count } => {
-                let keys = all.keys_by_id.range(((0, false), 0)..=((*from, true), Key::MAX));
+                let keys = customers.keys_by_id.range(((0, false), 0)..=((*from, true), Key::MAX));
                 let (ids, mut last) = (keys.rev().map(|((id, _), _)| id), None);
                 ids.filter(|id| last.replace(*id) != Some(*id)).take(*count as usize).collect()
             }
@@ -80,9 +81,10 @@ impl Query for FindCustomers {
         let address = |(key, is_merged)| Address {
             key,
             is_merged,
-            contacts: all.contacts_of(key).take(self.contacts_max as usize).collect(),
+            contacts: customers.contacts_of(key).take(self.contacts_max as usize).collect(),
         };
-        let found = ids.into_iter().rev().map(|id| Customer { id, addresses: all.keys_of(id).map(address).collect() });
+        let found =
+            ids.into_iter().rev().map(|id| Customer { id, addresses: customers.keys_of(id).map(address).collect() });
         (total, found.collect())
     }
 }
@@ -99,13 +101,13 @@ impl Query for GetCustomerIds {
     type Output = BTreeMap<u32, (CustomerId, bool)>;
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let all = &organiser.customers;
-        let contacts = self.numbers.iter().flat_map(|number| all.contacts_in(self.event, *number..=*number));
-        contacts.filter_map(|(number, key)| Some((number, all.owner(key)?))).collect()
+        let customers = &organiser.customers;
+        let contacts = self.numbers.iter().flat_map(|number| customers.contacts_in(self.event, *number..=*number));
+        contacts.filter_map(|(number, key)| Some((number, customers.owner(key)?))).collect()
     }
 }
 
-/// Returns the XOR of the mirrors' checksums, which shows whether they are up to date, and the events with a key.
+/// Returns the XOR of the mirrors' checksums, and the events in which a key has a contact.
 pub struct FindEvents {
     pub key: Key,
     /// The events that the checksum leaves out.
@@ -118,12 +120,11 @@ impl Query for FindEvents {
     type Output = (u64, BTreeSet<SaleId>);
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let all = &organiser.customers;
-        let mirrors = all.mirrors.values().copied();
-        let excepted = self.except.iter().map(|event| all.mirror(*event));
+        let customers = &organiser.customers;
+        let mirrors = customers.mirrors.values().copied();
+        let excepted = self.except.iter().map(|event| customers.mirror(*event));
         let checksum = mirrors.chain(excepted).fold(0, |sum, it| sum ^ it.checksum);
-        let events = all.contacts_of(self.key).map(|(event, _)| event);
-        (checksum, events.collect())
+        (checksum, customers.contacts_of(self.key).map(|(event, _)| event).collect())
     }
 }
 
@@ -151,8 +152,8 @@ impl Query for GetChecksums {
     type Output = (Mirror, BTreeMap<u32, u64>);
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let (all, event) = (&organiser.customers, self.event);
-        let blocks = all.checksums.range(((event, self.first_block), 0)..=((event, u32::MAX), u64::MAX));
-        (all.mirror(event), blocks.map(|((_, index), checksum)| (index, checksum)).collect())
+        let (customers, event) = (&organiser.customers, self.event);
+        let blocks = customers.checksums.range(((event, self.first_block), 0)..=((event, u32::MAX), u64::MAX));
+        (customers.mirror(event), blocks.map(|((_, index), checksum)| (index, checksum)).collect())
     }
 }

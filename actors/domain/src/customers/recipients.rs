@@ -1,12 +1,12 @@
-//! Finds the contacts that customers have in some events, in the order of their keys.
+//! Finds a mailing's recipients: the contacts that customers have in some events, ordered by key (a hashed address).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_core::ids::SaleId;
 use onsale_core::stored;
 
+use super::mailings::Events;
 use super::{CustomerId, Customers, Key, Update};
-use crate::customers::mailings::Events;
 use crate::sale::organiser::{Organiser, Query};
 
 /// A page ends with the key at which it has examined, or found, this many contacts.
@@ -36,7 +36,7 @@ impl Query for FindContacts {
         match &self.range {
             KeyRange::Exactly { keys } => {
                 for &key in keys {
-                    let contacts = all.contacts_of(key).filter(|it| self.events.contains(&it.0));
+                    let contacts = all.contacts_of(key).filter(|(event, _)| self.events.contains(event));
                     found.extend(contacts.map(|it| (key, it)));
                 }
             }
@@ -67,10 +67,10 @@ impl Customers {
     /// The latter are corrections, and have `true`.
     pub(crate) fn joining(&self, update: &Update, events: &Events) -> BTreeMap<Key, bool> {
         let listed = BTreeMap::from_iter(update.blocks.iter().flat_map(|it| &it.contacts).copied());
-        let known = |number: u32| self.contacts_in(update.event, number..=number).next().map(|it| it.1);
+        let known = |number: u32| self.contacts_in(update.event, number..=number).next().map(|(_, key)| key);
         let mut joining = BTreeMap::new();
         for &key in listed.values() {
-            if !self.contacts_of(key).any(|it| events.contains_key(&it.0)) {
+            if !self.contacts_of(key).any(|(event, _)| events.contains_key(&event)) {
                 joining.insert(key, false);
             }
         }

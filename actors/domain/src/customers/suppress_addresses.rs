@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use super::Key;
+use super::mailings::WINDOW;
 use crate::command::service::{CommandResult, check_len, success};
-use crate::customers::Key;
-use crate::customers::mailings::WINDOW;
 use crate::sale::Sale;
 
 impl Sale {

@@ -12,6 +12,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::{stored, stored_empty};
 
 use super::{CHANGED, CustomerId, Customers, Key};
+use crate::command::service::check_len;
 use crate::sale::organiser::{Organiser, Query};
 
 pub type TagId = u32;
@@ -97,7 +98,7 @@ impl Rule {
 
 impl Buyers {
     pub fn insert(&mut self, number: u32) {
-        let index = (number >> 6) as usize;
+        let index = number.div_euclid(u64::BITS) as usize;
         self.words.resize(self.words.len().max(index.saturating_add(1)), 0);
         if let Some(word) = self.words.get_mut(index) {
             *word |= 1u64.wrapping_shl(number);
@@ -105,7 +106,7 @@ impl Buyers {
     }
 
     fn contains(&self, number: u32) -> bool {
-        let word = self.words.get((number >> 6) as usize);
+        let word = self.words.get(number.div_euclid(u64::BITS) as usize);
         word.is_some_and(|word| word.wrapping_shr(number) & 1 == 1)
     }
 }
@@ -123,10 +124,7 @@ impl Tags {
 
     fn check_room(&self, tags: &[Tag]) -> Result<(), Rejection> {
         let new = BTreeSet::from_iter(tags.iter().filter(|it| self.find(it).is_none()).map(|it| &it.folded));
-        if self.all.len().saturating_add(new.len()) > TAGS_MAX {
-            return Err(Rejection::TooMuchToKeep { max: TAGS_MAX as u32 });
-        }
-        Ok(())
+        check_len(self.all.len().saturating_add(new.len()), TAGS_MAX)
     }
 
     fn create(&mut self, tag: &Tag) -> TagId {
@@ -140,7 +138,7 @@ impl Tags {
     }
 
     fn keys_with(&self, id: TagId) -> impl Iterator<Item = Key> {
-        self.assigned.iter().filter(move |it| it.1 == id).map(|(key, _)| key)
+        self.assigned.iter().filter(move |(_, tag)| *tag == id).map(|(key, _)| key)
     }
 
     pub(super) fn names_of(&self, key: Key) -> impl Iterator<Item = String> {
@@ -196,8 +194,7 @@ impl Customers {
         Ok(())
     }
 
-    /// Returns whether a key's customer is in a segment.
-    pub(super) fn is_in(&self, segment: &Segment, key: Key) -> bool {
+    pub(super) fn is_in_segment(&self, segment: &Segment, key: Key) -> bool {
         self.owner(key).into_iter().flat_map(|(id, _)| self.keys_of(id)).any(|(key, _)| {
             self.tags.of(key).any(|id| id == segment.tag)
                 || self.contacts_of(key).any(|(event, number)| segment.has_buyer(event, number))
@@ -211,12 +208,12 @@ impl Customers {
             keys.extend(self.tags.keys_with(segment.tag));
             for (event, buyers) in &segment.buyers {
                 let contacts = self.contacts_in(*event, 0..=u32::MAX);
-                keys.extend(contacts.filter(|it| buyers.contains(it.0)).map(|(_, key)| key));
+                keys.extend(contacts.filter(|(number, _)| buyers.contains(*number)).map(|(_, key)| key));
             }
         } else {
             keys.extend(self.subscribers_from(0).map(|(key, _)| key));
         }
-        keys.into_iter().filter_map(|key| Some(self.owner(key)?.0)).collect()
+        keys.into_iter().filter_map(|key| self.id_of_key(key)).collect()
     }
 
     pub(super) fn subscriptions(&self, id: CustomerId) -> usize {

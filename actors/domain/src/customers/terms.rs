@@ -1,5 +1,6 @@
 //! Describes the refund, exchange and transfer terms of an event, a hold or an order, for display to buyers.
 
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
@@ -47,7 +48,6 @@ pub struct DatedTier {
 }
 
 impl Sale {
-    /// Returns the terms that a purchase at `now_ms` would have.
     pub fn terms_of_event(&self, now_ms: u64) -> BuyerTerms {
         let policy = self.policy();
         let mut terms = self.terms_under(policy);
@@ -106,7 +106,7 @@ impl Sale {
         if self.check_standalone(order, partner).is_err() {
             terms.season_refund =
                 self.season(order).and_then(|season| self.check_part_refund(order, season, now_ms).ok());
-            if self.has(onsale_core::features::Feature::SeasonReturns) && self.season(order).is_some() {
+            if self.has(Feature::SeasonReturns) && self.season(order).is_some() {
                 let removal = self.check_return(order, &[], partner, now_ms).ok();
                 terms.season_return = removal.map(|removal| self.quote_of(&removal));
             }
@@ -135,10 +135,10 @@ impl Sale {
     }
 
     fn terms_under(&self, policy: &Policy) -> BuyerTerms {
-        let returns = policy.returns.as_ref();
+        let (_, refunds_fees) = policy.refund_tiers();
         BuyerTerms {
-            refunds_fees: policy.refund_tiers().1,
-            final_types: returns.map_or_else(Vec::new, |returns| returns.never.clone()),
+            refunds_fees,
+            final_types: policy.returns.as_ref().map_or_else(Vec::new, |returns| returns.never.clone()),
             transfer: self.transfer_under(policy),
             ..BuyerTerms::default()
         }
@@ -168,8 +168,8 @@ impl BuyerTerms {
         ends_ms: impl Fn(&RefundTier) -> u64,
     ) {
         let is_final = ticket.is_some_and(|(_, kind)| policy.is_final(kind));
-        let (refunds, returns) = (policy.refund_tiers().0, policy.returns.as_ref());
-        let exchange = returns.map_or(Some(RefundTier::UNTIL_END), |it| it.exchange);
+        let (refunds, _) = policy.refund_tiers();
+        let exchange = policy.returns.as_ref().map_or(Some(RefundTier::UNTIL_END), |it| it.exchange);
         let dated = |tier: RefundTier| {
             let until_ms = ends_ms(&tier);
             (!is_final && from_ms < until_ms).then_some(DatedTier {
@@ -183,8 +183,7 @@ impl BuyerTerms {
             refunds: refunds.iter().copied().filter_map(dated).collect(),
             exchange: exchange.and_then(dated),
         };
-        let mut sets = self.tickets.iter_mut();
-        match sets.rfind(|set| set.refunds == new.refunds && set.exchange == new.exchange) {
+        match self.tickets.iter_mut().rfind(|set| set.refunds == new.refunds && set.exchange == new.exchange) {
             Some(set) => set.places.extend(new.places),
             None => self.tickets.push(new),
         }

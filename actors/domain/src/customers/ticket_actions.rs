@@ -30,7 +30,7 @@ impl Sale {
         // Parts of season tickets, and orders that wait for a buying group, can be neither exchanged nor resold.
         let is_independent =
             self.check_standalone(order, partner).is_ok() && self.check_not_awaiting_group(order).is_ok();
-        let tiers = self.refund_terms(ticket).0;
+        let (tiers, ..) = self.refund_terms(ticket);
         let has_tier = tiers.iter().any(|(ends_ms, _)| now_ms < *ends_ms);
         let exchange = |places: &[u16]| self.check_exchange(order, places, partner, now_ms, Repricing::Keep).map(drop);
         let may_transfer = |kind| self.check_transferable(partner, order, place, kind).is_ok();

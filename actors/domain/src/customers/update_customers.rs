@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use onsale_core::features::Feature;
 
+use super::Update;
 use crate::command::service::{CommandResult, success};
-use crate::customers::Update;
 use crate::sale::Sale;
 
 impl Sale {

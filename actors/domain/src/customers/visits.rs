@@ -66,8 +66,9 @@ impl VisitCounts {
                 }
             }
         }
-        if let excess @ 1.. = self.totals.len().saturating_sub(ENTRIES_MAX) {
-            let mut by_age = Vec::from_iter(self.totals.iter().map(|(key, it)| (it.0, *key)));
+        let excess = self.totals.len().saturating_sub(ENTRIES_MAX);
+        if excess > 0 {
+            let mut by_age = Vec::from_iter(self.totals.iter().map(|(key, (since_ms, _))| (*since_ms, *key)));
             by_age.sort_unstable();
             for (_, key) in by_age.iter().take(excess) {
                 self.totals.remove(key);
@@ -88,6 +89,6 @@ impl Query for GetVisits {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let shops = (self.event, PartnerId(0))..=(self.event, PartnerId(u32::MAX));
-        organiser.visits.totals.range(shops).map(|(key, total)| (key.1, *total)).collect()
+        organiser.visits.totals.range(shops).map(|((_, shop), total)| (*shop, *total)).collect()
     }
 }

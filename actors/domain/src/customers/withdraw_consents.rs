@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use super::Key;
 use crate::command::service::{CommandResult, success};
-use crate::customers::Key;
 use crate::sale::Sale;
 
 impl Sale {

@@ -21,7 +21,6 @@ impl Sale {
         &self.policy().inventory
     }
 
-    /// Resolves the stops in `options` to a trip.
     pub fn trip(&self, options: &PurchaseOptions) -> Result<Option<Trip>, Rejection> {
         let line = self.inventory().line.as_ref();
         let find = |stops| line.and_then(|line| line.trip(stops)).ok_or(Rejection::TripInvalid);
@@ -52,8 +51,8 @@ impl Sale {
     /// Takes a section off sale once the entry rules would no longer admit any ticket for it.
     fn limit_to_entry(&self, mut sections: Vec<Availability>, now_ms: u64) -> Vec<Availability> {
         if self.may_lack_entry(now_ms) {
-            for it in sections.iter_mut().filter(|it| !self.admits_to(it.section, now_ms)) {
-                (it.tickets, it.later, it.is_on_sale, it.next_batch_ms) = (0, 0, false, 0);
+            for closed in sections.iter_mut().filter(|it| !self.admits_to(it.section, now_ms)) {
+                (closed.tickets, closed.later, closed.is_on_sale, closed.next_batch_ms) = (0, 0, false, 0);
             }
         }
         sections

@@ -1,4 +1,4 @@
-//! Converts log time into the dates that orders, invoices and books show.
+//! Converts log time into the dates that orders, invoices and the ledger show.
 //!
 //! The two differ while the node's time is *provisional*: the system clock has jumped ahead, nothing has confirmed it,
 //! and log time ignores the gap. Decisions follow log time, and records are dated by the system clock. If that clock
@@ -47,13 +47,14 @@ impl ClockOffsets {
         self.spans.last().filter(|it| it.until_ms.is_none()).map_or(0, |it| it.offset_ms)
     }
 
-    /// Ends the open span at `last_ms`. The real time is now `now_ms` plus `offset_ms`, and no date stays after it.
+    /// Ends the open span at `last_ms`, and lowers offsets so that no date is later than the real time, which is
+    /// `now_ms` plus `offset_ms`.
     pub(crate) fn close(&mut self, last_ms: u64, now_ms: u64, offset_ms: u64) {
         let real_ms = now_ms.saturating_add(offset_ms);
         for span in &mut self.spans {
-            let room_ms = real_ms.saturating_sub(*span.until_ms.get_or_insert(last_ms));
-            let was_wrong = span.offset_ms.saturating_sub(room_ms) > AHEAD_MAX_MS;
-            span.offset_ms = room_ms.min(if was_wrong { offset_ms } else { span.offset_ms });
+            let offset_max_ms = real_ms.saturating_sub(*span.until_ms.get_or_insert(last_ms));
+            let was_wrong = span.offset_ms.saturating_sub(offset_max_ms) > AHEAD_MAX_MS;
+            span.offset_ms = offset_max_ms.min(if was_wrong { offset_ms } else { span.offset_ms });
         }
         self.spans.retain(|it| it.offset_ms > 0);
     }

@@ -1,4 +1,5 @@
-//! An event's date and place. The event owns them from its first `Reschedule`, and sends each version to the directory.
+//! An event's date and venue, as listed in the cluster map's *directory* of events. From its first `Reschedule` on, the
+//! event owns this entry, and sends each version to the directory.
 
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ pub struct DirectoryEntry {
 pub struct NewSchedule {
     /// The version on which the change is based, or 0. Against any other, the command does nothing.
     pub replaces: u64,
-    /// Its version is a minimum.
+    /// The stored version is at least that of this entry.
     pub entry: DirectoryEntry,
     pub schedule: Schedule,
     /// The policy, if its times move.
@@ -47,7 +48,7 @@ stored!(NewSchedule: replaces entry schedule policy price_slots);
 stored!(RuleSlots: sections misses_slot add_on_slots);
 
 impl RuleSlots {
-    /// Returns a price list with other slots.
+    /// Returns a copy of the price list whose rules have these slots.
     pub fn apply(slots: &[RuleSlots], prices: &PriceList) -> PriceList {
         let mut list = prices.list.clone();
         let terms = list.terms.for_event(|at, rule| match slots.get(at) {
@@ -60,7 +61,7 @@ impl RuleSlots {
 }
 
 impl Sale {
-    /// Sends the entry, if the event has one. It counts as new, so that it replaces a change that this event has lost.
+    /// Sends the entry, if there is one, with a current version so that it replaces a change that this event has lost.
     pub(crate) fn send_directory_entry(&mut self) {
         if let Some(mut entry) = self.extensions.directory_entry.clone() {
             entry.version = entry.version.max(self.now_ms);

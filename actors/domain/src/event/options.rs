@@ -16,9 +16,9 @@ pub struct EventOptions {
     pub waitlist_reserve_ms: Option<u64>,
     /// Season tickets show one code for all events. A scanner that checks only signatures cannot read it.
     pub shows_season_code: bool,
-    /// How long before their start the holders of tickets get a reminder.
+    /// How long before the start ticket holders get a reminder.
     pub reminder_ms: Option<u64>,
-    /// The policy lists destinations, and the first mail server is to join them.
+    /// The first mail server to be configured is added to the destinations that the policy lists.
     pub awaits_mail_server: bool,
     /// Outside test mode, neither its opening time nor its waiting room opens the sale before it has prices.
     pub opening_needs_prices: bool,
@@ -43,9 +43,10 @@ impl EventOptions {
     }
 }
 
-/// The organiser's settings. `None` stands for the default.
+/// Limits on slow payments and on delivery by post. `None` stands for the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CheckoutLimits {
+    /// The most tickets per buyer, and share of all places, that may wait for a bank transfer or a debit.
     pub awaited_per_buyer: Option<u32>,
     pub awaited_percent: Option<u32>,
     pub post_cutoff_days: Option<u32>,
@@ -55,10 +56,11 @@ stored!(CheckoutLimits: awaited_per_buyer awaited_percent post_cutoff_days);
 
 impl CheckoutLimits {
     pub fn post_cutoff_ms(&self) -> u64 {
-        u64::from(self.post_cutoff_days.unwrap_or(5)).saturating_mul(DAY_MS)
+        u64::from(self.post_cutoff_days.unwrap_or(DEFAULT_POST_CUTOFF_DAYS)).saturating_mul(DAY_MS)
     }
 }
 
+const DEFAULT_POST_CUTOFF_DAYS: u32 = 5;
 pub const REMINDER_MS_MAX: u64 = 30 * DAY_MS;
 
 pub const RESERVE_MS_MAX: u64 = 7 * DAY_MS;

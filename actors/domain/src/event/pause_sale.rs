@@ -1,7 +1,7 @@
 //! `PauseSale`: temporarily stops new holds. Existing holds stay, and can be confirmed.
 
 use onsale_core::change::Change;
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::Done;
 use onsale_core::rejection::{Phase, Rejection};
 
 use crate::sale::Sale;
@@ -13,6 +13,6 @@ impl Sale {
         }
         self.checks_passed = true;
         self.set_phase(Phase::Paused, changes);
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 }

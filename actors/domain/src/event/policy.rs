@@ -13,6 +13,8 @@ use onsale_core::orders::payments::BankAccount;
 use onsale_core::price::{AMOUNT_MAX, List, Price, TYPES_MAX, WHOLE_PPM, prorate};
 use onsale_core::stored;
 
+use crate::event::schedule::DAY_MS;
+
 /// The most sellers and referral codes of one policy.
 pub const PARTNERS_MAX: usize = 1_000;
 
@@ -57,7 +59,7 @@ pub struct Policy {
 }
 
 /// The longest that seats are kept for a slow payment: 45 days, because a hold's TTL is 32 bits of milliseconds.
-pub const SLOW_PAYMENT_MAX_MS: u64 = 45 * 86_400_000;
+pub const SLOW_PAYMENT_MAX_MS: u64 = 45 * DAY_MS;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BankTransferPolicy {
@@ -99,10 +101,8 @@ pub struct RefundTier {
 }
 
 impl RefundTier {
-    /// The terms of an event without a policy: a full refund until the event ends. It applies only from version 3 of
-    /// the replicated log's rules on.
+    /// The terms of an event without a policy: a full refund until the event ends. It applies from log level 3 on.
     pub const UNTIL_END: RefundTier = RefundTier { before_ms: u64::MAX, share_ppm: WHOLE_PPM, fee: 0 };
-    /// A full refund until the start.
     pub const UNTIL_START: RefundTier = RefundTier { before_ms: 0, share_ppm: WHOLE_PPM, fee: 0 };
 
     /// Returns what this tier would refund for a whole new order at a price.

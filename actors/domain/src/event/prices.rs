@@ -18,14 +18,12 @@ use onsale_core::venue::SectionPlan;
 use crate::event::on_sale::SaleAction;
 use crate::sale::{HoldLookup, Sale};
 
-/// A price, together with the price list that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PriceWithList {
     pub price: Arc<Price>,
     pub price_list: Arc<PriceList>,
 }
 
-/// A request for a quote.
 #[derive(Clone, Copy, Debug)]
 pub struct QuoteQuery<'a> {
     /// Unix milliseconds. The log time is used instead if it is later.
@@ -182,11 +180,11 @@ impl Sale {
     /// `allowances` are what is left of the limits that the event shares with others.
     pub fn quote(
         &self,
-        enquiry: &QuoteQuery<'_>,
+        query: &QuoteQuery<'_>,
         allowances: &[Allowance],
         on_step: impl FnMut(Step),
     ) -> Result<PriceWithList, Rejection> {
-        let QuoteQuery { now_ms, partner, channel, buyer, options, spots } = *enquiry;
+        let QuoteQuery { now_ms, partner, channel, buyer, options, spots } = *query;
         let prices = self.orders.prices().ok_or(Rejection::NoPrices)?;
         // Counting the categories visits every section, which a quote for standing places can avoid.
         let categories = core::cell::LazyCell::new(|| self.venue.categories());

@@ -1,4 +1,5 @@
-//! Derives each section's product from the plan and the policy.
+//! Describes what each section sells, its *product*: seats, admission, timed entry, a pass or an add-on, with its
+//! times.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,6 @@ use onsale_core::venue::SectionPlan;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Returns the price category of a place.
     pub(crate) fn category(&self, place: SeatRef) -> u16 {
         match self.venue.sections.get(usize::from(place.section)) {
             Some(SectionPlan::General { category, .. }) => *category,
@@ -32,11 +32,12 @@ impl Sale {
     }
 
     pub fn product_kind(&self, section: u16) -> ProductKind {
-        self.product_role(section).0
+        let (kind, _related) = self.product_role(section);
+        kind
     }
 
-    /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in an
-    /// event with timed entry.
+    /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in
+    /// an event with timed entry.
     pub fn is_undated(&self, product: &Product<'_>) -> bool {
         let mut slots = self.inventory().slots.iter();
         product.starts_ms.is_none()
@@ -61,20 +62,21 @@ impl Sale {
         let starts_ms = slot
             .map(|slot| slot.starts_ms)
             .or_else(|| self.departs_ms(section))
-            .or_else(|| periods.first().and_then(|&(from_ms, until_ms)| self.own_day_ms(from_ms, until_ms)));
+            .or_else(|| periods.first().and_then(|&(from_ms, until_ms)| self.separate_start_ms(from_ms, until_ms)));
         Product { kind, related, slot, periods, starts_ms }
     }
 
     /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
-    fn own_day_ms(&self, from_ms: u64, until_ms: u64) -> Option<u64> {
+    fn separate_start_ms(&self, from_ms: u64, until_ms: u64) -> Option<u64> {
         let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
-        // A warm-up day is over when other tickets still enter. If none do, the event just has no late entry.
+        // A period that ends by the event's start is a warm-up day, unless no ticket at all is admitted later.
         let gates_close_ms = self.after_sale.timetable.gates_close_ms();
         let is_warm_up =
             from_ms > 0 && (1..=event_ms).contains(&until_ms) && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
         (from_ms > event_ms || is_warm_up).then_some(from_ms)
     }
 
+    /// Returns a section's kind of product, and its related sections.
     fn product_role(&self, section: u16) -> (ProductKind, &[u16]) {
         self.seating.product_role(section).unwrap_or_else(|| {
             let plan = self.venue().sections.get(usize::from(section));

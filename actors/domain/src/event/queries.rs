@@ -1,4 +1,5 @@
-//! The form of a read that is a value, so that it can be sent to an event's leader. `command::queries` lists them.
+//! The trait of an event's read-only queries, which can be encoded and sent to its leader. `command::queries` lists
+//! them.
 
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored;

@@ -48,6 +48,7 @@ impl QuestionKind {
     }
 }
 
+/// An answer's *position* says what it is about: this value for the whole order, or `position_of` a ticket.
 pub const WHOLE_ORDER: u16 = 0;
 
 impl Sale {

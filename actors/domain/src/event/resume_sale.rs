@@ -1,7 +1,7 @@
 //! `ResumeSale`: opens a paused sale again.
 
 use onsale_core::change::Change;
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::Done;
 use onsale_core::rejection::{Phase, Rejection};
 
 use crate::sale::Sale;
@@ -13,6 +13,6 @@ impl Sale {
         }
         self.checks_passed = true;
         self.set_phase(Phase::Open, changes);
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 }

@@ -95,14 +95,14 @@ fn end_of(rule: &EntryRule) -> Option<u64> {
 /// Returns the doors that only the entry rules of add-ons name.
 fn add_on_doors(policy: &Policy) -> Vec<String> {
     let add_ons = BTreeSet::from_iter(policy.inventory.additions.iter().map(|it| it.section));
-    let (mut own, mut shared) = (BTreeSet::new(), BTreeSet::new());
+    let (mut of_add_ons, mut shared) = (BTreeSet::new(), BTreeSet::new());
     for rule in policy.entry.rules.iter().filter(|rule| !rule.doors.is_empty()) {
         let is_for_add_ons = !rule.sections.is_empty() && rule.sections.iter().all(|it| add_ons.contains(it));
-        let doors = if is_for_add_ons { &mut own } else { &mut shared };
+        let doors = if is_for_add_ons { &mut of_add_ons } else { &mut shared };
         doors.extend(rule.doors.iter().cloned());
     }
     let is_shared = |door: &String| shared.iter().any(|other: &String| is_at_door(other, core::slice::from_ref(door)));
-    own.into_iter().filter(|door| !is_shared(door)).collect()
+    of_add_ons.into_iter().filter(|door| !is_shared(door)).collect()
 }
 
 impl Timetable {

@@ -1,7 +1,7 @@
-//! The partners that may sell an event. The directory owns this fact, and the event's leader copies it into the log
-//! ahead of the calls to which it applies.
+//! The partners that may sell an event. The cluster map's directory of events decides this, and the event's leader
+//! copies it into the log before the calls to which it applies.
 //!
-//! A partner that is not admitted starts nothing new. It can complete its holds, and serve its orders.
+//! An excluded partner starts nothing new. It can still complete its holds, and serve its orders.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,11 @@ pub struct Sellers {
 stored!(Sellers: is_restricted exceptions history map_version lost_hold_key);
 
 impl Sellers {
-    /// Returns whether this admits other partners than the event's copy, and does not come from an older directory.
+    fn admits(&self, partner: PartnerId) -> bool {
+        self.exceptions.contains(&partner) == self.is_restricted
+    }
+
+    /// Returns whether this differs from the event's `current` copy, and is not older.
     pub fn supersedes(&self, current: Option<&Sellers>) -> bool {
         let Some(current) = current else {
             return self.is_restricted || !self.exceptions.is_empty();
@@ -42,12 +46,12 @@ impl Sale {
     #[inline]
     pub(crate) fn check_seller(&self, partner: PartnerId) -> Result<(), Rejection> {
         match &self.extensions.sellers {
-            Some(it) if it.exceptions.contains(&partner) != it.is_restricted => Err(Rejection::PartnerNotAdmitted),
+            Some(sellers) if !sellers.admits(partner) => Err(Rejection::PartnerNotAdmitted),
             _ => Ok(()),
         }
     }
 
-    /// Checks the commands that take places or win a buyer without `place_hold`, which checks for itself.
+    /// Checks the commands that take places or sign up a buyer without `place_hold`, which checks for itself.
     pub(crate) fn check_new_business(&self, request: &Request<'_>) -> Result<(), Rejection> {
         use CommandKind::*;
         let is_new = match (&request.command, request.command.kind()) {
@@ -55,7 +59,7 @@ impl Sale {
             (_, JoinRoom | JoinWithNames | JoinWaitlist | WaitForTickets | AskReminder) => true,
             (Command::ChangeHold(change), _) => !change.lines.is_empty(),
             (Command::Service(service), _) => {
-                matches!(&**service, Service::MakeDeal { ask } if matches!(ask.deal, Deal::Resale { .. }))
+                matches!(&**service, Service::MakeDeal { params } if matches!(params.deal, Deal::Resale { .. }))
             }
             _ => false,
         };

@@ -1,6 +1,6 @@
 //! `SetNote`: sets the event's note for the box office. Buyers never see it.
 
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::Done;
 use onsale_core::rejection::Rejection;
 
 use crate::sale::Sale;
@@ -9,6 +9,6 @@ impl Sale {
     pub(crate) fn set_note(&mut self, note: &str) -> Result<Done, Rejection> {
         self.checks_passed = true;
         self.note = note.to_owned();
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 }

@@ -6,7 +6,7 @@
 
 use onsale_core::change::{Change, Fact};
 use onsale_core::features::Feature;
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::Done;
 use onsale_core::rejection::Rejection;
 use onsale_core::rules::SaleRules;
 
@@ -27,6 +27,6 @@ impl Sale {
             self.orders.recount_prices(&self.seating);
         }
         self.emit(changes, Fact::RulesSet);
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 }

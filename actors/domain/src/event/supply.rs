@@ -39,7 +39,7 @@ impl Sale {
         self.extensions.renewals.kept_standing.get(&section).copied().unwrap_or(0)
     }
 
-    /// Refuses lines that would take places that are kept.
+    /// Refuses lines that would take places that are kept for renewals.
     #[inline]
     pub(crate) fn check_kept_standing(&self, lines: &[HoldLine]) -> Result<(), Rejection> {
         let renewals = &self.extensions.renewals;

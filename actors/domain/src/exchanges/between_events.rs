@@ -19,6 +19,7 @@ use std::sync::Arc;
 
 pub use cost::Basis;
 pub use inherit::Inheritance;
+use new_event::CartState;
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::orders::Money;
 use onsale_core::outcome::SeatRun;
@@ -101,7 +102,7 @@ impl Exchange {
         Exchange {
             old_event: rebooking.old_event,
             trade_in: TradeIn { note: None, ..rebooking.trade_in.clone() },
-            ticket_types: rebooking.holders.iter().map(|it| it.0.clone()).collect(),
+            ticket_types: rebooking.holders.iter().map(|(kind, _)| kind.clone()).collect(),
             hold,
             seller,
             price,
@@ -117,7 +118,7 @@ impl Exchange {
     }
 
     /// Returns what the buyer pays on top of the credit.
-    fn due(&self) -> i64 {
+    pub(super) fn due(&self) -> i64 {
         self.trade_in.total.saturating_sub(self.trade_in.credit)
     }
 }
@@ -149,13 +150,14 @@ impl Part for ExchangeWork {
     }
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
-        let note = cx.is_coordinator().then(|| sale.take_exchange_note(self));
+        let note = if cx.is_coordinator() { sale.take_exchange_note(self) } else { None };
         if self.is_applied(sale, cx) {
             return;
         }
-        let result = match note {
-            Some(note) => self.trade_in(sale, note.as_ref(), cx),
-            None => sale.sell_cart(self, true, cx.changes),
+        let result = if cx.is_coordinator() {
+            self.trade_in(sale, note.as_ref(), cx)
+        } else {
+            sale.sell_cart(self, CartState::Pinned, cx.changes)
         };
         // Only a reinstatement can have taken away what was prepared.
         if let Err(why) = result {
@@ -192,7 +194,11 @@ impl Part for ExchangeWork {
     }
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
-        if cx.is_coordinator() { self.trade_in(sale, None, cx) } else { sale.sell_cart(self, false, cx.changes) }
+        if cx.is_coordinator() {
+            self.trade_in(sale, None, cx)
+        } else {
+            sale.sell_cart(self, CartState::Lost, cx.changes)
+        }
     }
 
     /// If the old order itself is lost, the exchange stands as an orphan.
@@ -211,9 +217,9 @@ impl Part for ExchangeWork {
             return false;
         }
         // Nothing pays for an orphan any more, so its tickets end even if they have been changed or exchanged again.
-        let ([old, new], credits) = (self.exchange.links(), &self.inheritance.credits);
-        let has_shares = credits.iter().any(|it| it.0 != SourceKind::Seller);
-        sale.recall_shares(new, old, credits.len(), cx.changes) || has_shares && !sale.is_paid(new.1)
+        let ([old, new @ (_, new_order)], credits) = (self.exchange.links(), &self.inheritance.credits);
+        let has_shares = credits.iter().any(|(kind, _)| *kind != SourceKind::Seller);
+        sale.recall_shares(new, old, credits.len(), cx.changes) || has_shares && !sale.is_paid(new_order)
     }
 }
 
@@ -249,7 +255,6 @@ impl Plan {
 }
 
 impl Sale {
-    /// Returns the undecided exchanges into this event.
     pub(crate) fn incoming_exchanges(&self) -> impl Iterator<Item = &ExchangeWork> {
         let open = self.protocol().open.values();
         open.filter(|it| it.status == Status::Prepared && !it.is_coordinator()).filter_map(Transaction::exchange)

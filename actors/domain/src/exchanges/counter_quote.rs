@@ -1,10 +1,8 @@
 //! Quotes refunds and exchanges at a box-office counter, and lets a manager override the exchange terms.
 //!
-//! An order's *funds* are the amounts that pay for its current tickets, each with its source. A `Removal` is the
-//! planned return of the old tickets.
+//! An order's *funds* are the amounts that pay for its current tickets, each with its source.
 
 use onsale_core::ids::OrderId;
-use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 
 use crate::money::postings::withdraw_funds;
@@ -15,7 +13,6 @@ use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
 /// The amounts of a refund or exchange, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CounterQuote {
-    /// The amount that the buyer pays.
     pub due: i64,
     /// The value of the old tickets that is applied to the new ones.
     pub credit: i64,
@@ -57,7 +54,7 @@ impl Sale {
             due: payable.saturating_sub(credit),
             credit,
             refund: old.refund().saturating_sub(credit),
-            at_counter: sum(repaid.iter().map(|fund| fund.amount)),
+            at_counter: Fund::total(&repaid),
             kept: old.retained(),
         }
     }

@@ -1,4 +1,4 @@
-//! `EndOffer`: leaves each event with the limits and codes of its own.
+//! `EndOffer`: ends a promotion that an organiser shares among events. Each event keeps its own limits and codes.
 
 use std::sync::Arc;
 

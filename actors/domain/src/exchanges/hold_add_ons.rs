@@ -1,6 +1,6 @@
 //! `HoldAddOns`: a partner holds add-ons for the tickets of one of its orders. The hold is then paid like any other.
 //!
-//! It takes no admission, so it needs no waiting-room pass. `holds/add_ons.rs` has the rules.
+//! It holds no admission ticket, so it needs no waiting-room pass. `holds/add_ons.rs` has the rules.
 
 use onsale_core::change::Change;
 use onsale_core::hold_request::{HoldLine, PlaceHold};

@@ -56,7 +56,7 @@ pub enum Payer {
         provider: ShortString,
     },
     /// A provider, if the deal is no worse than the accepted quote: the buyer pays at most `most`, and gets back at
-    /// least `refund_least`. Needs version 3 of the replicated log's rules.
+    /// least `refund_least`. Needs log level 3.
     Quoted {
         provider: ShortString,
         most: i64,
@@ -97,8 +97,7 @@ impl Sale {
             }
             Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
-        // A provider must collect the rest, so store the deal with a new payment. `slow` has the terms for a bank
-        // transfer or debit, if one is allowed.
+        // A provider must collect the rest, so store the deal with a new payment.
         self.orders.check_payment_capacity()?;
         let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
         let slow = self.check_slow_payment(cmd.order, hold, provider, Some(&cmd.deal))?;
@@ -108,11 +107,11 @@ impl Sale {
         self.release_gift_card(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
         self.orders.await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
-        // Reserve the offered ticket for this buyer while they pay.
+        // Reserve the offer while this buyer pays.
         if let Deal::Resale { ticket, .. } = cmd.deal {
             self.after_sale.ticket_records.update(ticket, |record| {
                 if let Some(offer) = &mut record.offer {
-                    offer.taker = Some(cmd.order);
+                    offer.buying_order = Some(cmd.order);
                 }
             });
         }
@@ -125,8 +124,6 @@ impl Sale {
     pub(crate) fn check_paid_deal(&self, payment: &Payment, deal: &Deal) -> Option<CheckedDeal> {
         let owner = self.transient_hold(payment.hold, payment.buyer, payment.partner, payment.channel);
         let checked = self.check_deal(deal, payment.order, owner, payment.asked_at_ms).ok();
-        // The deal must still cost exactly what was paid. `planted` is a deliberate bug for tests, and false in
-        // production.
         checked.filter(|checked| checked.due == payment.money.amount || planted(Bug::StaleDealClosed))
     }
 
@@ -153,7 +150,7 @@ impl Sale {
         // 2. Consume the voucher or the old tickets, and collect the details and funds (amounts by source) that move to
         // the new order's after-sale record.
         let partner = owner.partner;
-        // The new money for the tickets themselves, without a resale's premium (the amount above face value).
+        // The new money for the tickets, without a resale's premium above face value.
         let mut amount = due;
         let (mut inherited, mut holders, mut chosen_at_ms) = (None, Vec::new(), None);
         let mut answers = Vec::new();
@@ -179,8 +176,7 @@ impl Sale {
                     let kind = self.ticket_class(ticket).kind.to_owned();
                     (kind, self.ticket_record(ticket.number).cloned())
                 }));
-                let places = old.places();
-                answers = self.answers_for_exchange(id, &places);
+                answers = self.answers_for_exchange(id, &old.places());
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.apply_removal(old, credit, changes);
                 self.record_exchange(id, order);
@@ -193,13 +189,11 @@ impl Sale {
             Redemption::Resold { old, profit } => {
                 // An inherited price has the time of the first purchase, so record when this buyer chose the ticket.
                 chosen_at_ms = lineage.is_some().then_some(self.now_ms);
-                premium = Some((old.order.id, profit));
+                let seller = old.order.id;
+                premium = Some((seller, profit));
                 amount = due.saturating_sub(profit);
                 self.draft(Account::ResaleProfit, profit.saturating_neg());
-                self.change_after_sale_record(old.order.id, |record| {
-                    record.profit = record.profit.saturating_add(profit)
-                });
-                let seller = old.order.id;
+                self.change_after_sale_record(seller, |record| record.profit = record.profit.saturating_add(profit));
                 for ticket in &old.tickets {
                     self.end_resale_turns(ticket.number);
                     self.count_resale(partner, owner.buyer);
@@ -225,13 +219,13 @@ impl Sale {
             Target::Places(places) => self.hold_exact_seats(owner, &places, price, changes).ok(),
         };
         let seats = held.map(|held| self.place_order(held, order, new, reference, changes));
-        let types = Vec::from_iter(holders.iter().map(|it| it.0.clone()));
+        let types = Vec::from_iter(holders.iter().map(|(kind, _)| kind.clone()));
         self.inherit_answers(order, &types, &answers);
         self.inherit_holders(order, holders);
         if let Some(lineage) = &mut lineage {
             self.resolve_notice_places(order, lineage);
         }
-        // 4. Record its funding. Each earlier payment lists the order as an *heir*, so that a chargeback can find it.
+        // 4. Record its funding. Each earlier payment lists the order, so that a chargeback can find it.
         let mut sources = funds.clone();
         let extra = moved_premium.map(|premium| premium.fund);
         sources.extend(extra.filter(|it| funds.iter().all(|fund| fund.source != it.source)));
@@ -311,7 +305,6 @@ impl Sale {
     }
 }
 
-/// Returns the orders whose payments are among the funds.
 fn funding_orders(funds: &[Fund]) -> impl Iterator<Item = OrderId> {
     funds.iter().filter_map(|fund| match fund.source {
         FundSource::Payment { order } => Some(order),

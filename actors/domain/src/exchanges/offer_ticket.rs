@@ -29,7 +29,7 @@ impl Sale {
         let (ticket, _) = self.check_offer(partner, order, place, price, self.now_ms)?;
 
         self.checks_passed = true;
-        let offer = price.map(|price| Offer { price, taker: None });
+        let offer = price.map(|price| Offer { price, buying_order: None });
         self.after_sale.ticket_records.update(ticket.number, |record| record.offer = offer);
         let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
         self.reissue(&ticket, cause);
@@ -61,17 +61,14 @@ impl Sale {
         };
         let record = self.ticket_record(ticket.number);
         match price {
-            // The price must be within the cap. Unless it is exactly the face value, it must also be a multiple of the
-            // rounding step of the order's price list.
+            // Any price but the face value must also be a multiple of the price list's step.
             Some(price)
                 if !(0..=max).contains(&price)
                     || price != face.price && priced.price_list.list.round_down_to_step(price) != price =>
             {
                 return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
             }
-            None if record.is_none_or(|it| it.offer.is_none()) => {
-                return Err(Rejection::NotOnOffer);
-            }
+            None if record.is_none_or(|it| it.offer.is_none()) => return Err(Rejection::NotOnOffer),
             _ => {}
         }
         if price.is_some() {
@@ -100,8 +97,7 @@ impl Sale {
         self.check_resold_type(ticket, channel)?;
         self.check_separable(ticket)?;
         let places = self.places_of_tickets(&[*ticket]);
-        let at = SaleContext { channel, now_ms };
-        match self.seating.check_sellable(&places, places.as_slice(), at) {
+        match self.seating.check_sellable(&places, places.as_slice(), SaleContext { channel, now_ms }) {
             // The place is already sold, so an exhausted release batch does not matter.
             Err(Rejection::SoldOut { .. }) => Ok(()),
             checked => checked,
@@ -118,9 +114,10 @@ impl Sale {
             Some(channel) => kind.audience.admits(channel, &Default::default()),
             None => kind.audience.members.is_empty(),
         });
-        (is_open && !self.has_member_discount(ticket.order))
-            .then_some(())
-            .ok_or(Rejection::TicketTypeForOthers { ticket_type })
+        if !is_open || self.has_member_discount(ticket.order) {
+            return Err(Rejection::TicketTypeForOthers { ticket_type });
+        }
+        Ok(())
     }
 
     /// Checks that a ticket is valid as an order by itself, and that the rest of its order is valid without it.

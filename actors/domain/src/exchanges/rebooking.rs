@@ -1,8 +1,6 @@
 //! The records of an exchange for another event. `between_events` describes its steps.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
-//! order. The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment
-//! method.
+//! `places` are tickets' indexes in their order, and a *tender* names the clerk and the payment method.
 
 use std::sync::Arc;
 

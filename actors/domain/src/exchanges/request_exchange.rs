@@ -12,7 +12,7 @@ use onsale_core::rejection::Rejection;
 use crate::command::Request;
 use crate::command::service::{CommandResult, success};
 use crate::exchanges::between_events::Exchange;
-use crate::holds::buyer_limits::{BuyerCheck, Inbox};
+use crate::holds::buyer_limits::{BuyerCheck, EmailTags};
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
 
@@ -44,7 +44,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
-        let (order, due) = (trade_in.new_order, trade_in.total.saturating_sub(trade_in.credit));
+        let (order, due) = (trade_in.new_order, exchange.due());
         if self.exchange_progress(order, hold, partner).is_some() {
             return success();
         }
@@ -63,26 +63,26 @@ impl Sale {
             // This refuses a bank transfer.
             self.check_slow_payment(order, held.hold(), provider, Some(&deal))?;
         }
-        // Unlike staff, a buyer cannot add what the vault refuses later.
+        // Reject invalid personal data now: unlike staff, a buyer cannot add it later.
         self.vault.check_all(holders.iter().flatten().chain(contact))?;
-        let named = (0..=u16::MAX).zip(holders).take(exchange.ticket_types.len());
-        let named = Vec::from_iter(named.filter_map(|(place, it)| Some((place, it.clone()?))));
-        named.iter().try_for_each(|(_, it)| self.vault.check_holder(it))?;
-        if named.is_empty() && self.vault.terms().real_names {
+        let named_holders = (0..=u16::MAX).zip(holders).take(exchange.ticket_types.len());
+        let named_holders = Vec::from_iter(named_holders.filter_map(|(place, it)| Some((place, it.clone()?))));
+        named_holders.iter().try_for_each(|(_, it)| self.vault.check_holder(it))?;
+        if named_holders.is_empty() && self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
         }
         // The holders come from the old tickets, so the shop cannot fill in those who were named in the queue.
         if let Some(room) = self.room().filter(|_| self.is_high_demand())
             && let Some(visitor) = room.status(VisitorId(held.hold().buyer.0), partner)
         {
-            let registered = named.iter().filter(|(_, it)| self.is_registered(visitor.number, it));
+            let registered = named_holders.iter().filter(|(_, it)| self.is_registered(visitor.number, it));
             if registered.count() < exchange.ticket_types.len() {
                 return Err(Rejection::NamesDiffer);
             }
         }
-        self.check_documents(order, Some(hold), &named)?;
+        self.check_documents(order, Some(hold), &named_holders)?;
         let displaced = contact.zip(check).map(|(contact, check)| {
-            self.check_buyer(request, order, Some(hold), Inbox::from(&contact.tags), check, false)
+            self.check_buyer(request, order, Some(hold), EmailTags::from(&contact.tags), check, false)
         });
         let displaced = displaced.transpose()?;
         // This is the last step that can refuse, and the first that changes anything.

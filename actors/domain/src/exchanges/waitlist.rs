@@ -1,4 +1,4 @@
-//! The waiting list that reserves. `exchanges/waitlist/join_waitlist.rs` has the one that only notifies.
+//! The waiting list that reserves tickets. `join_waitlist` has the one that only notifies.
 //!
 //! Tickets that become available are held for the first party that they fit, before the next command is decided. The
 //! reservation is an ordinary priced hold, under an ID that the partner chose on joining. The party leaves the list when
@@ -24,7 +24,7 @@ pub use resale::{ResaleTurn, ResaleTurns};
 use crate::orders::vault::VaultEntry;
 use crate::sale::Sale;
 
-/// The time that somebody who is notified of tickets has before the next is.
+/// How long a notified party has before the next one is notified.
 pub(crate) const HEAD_START_MS: u64 = 30 * 60 * 1000;
 pub(crate) const PARTIES_MAX: usize = 20_000;
 
@@ -53,7 +53,6 @@ pub struct Party {
     pub reserve_ms: u64,
 }
 
-/// The tickets that a party waits for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
     pub tickets: u8,
@@ -95,7 +94,6 @@ impl Sale {
         })
     }
 
-    /// Returns the hold that is reserved for the party with this visitor number.
     pub fn waitlist_reservation(&self, visitor: u32) -> Option<&Hold> {
         let mut parties = self.extensions.waitlist.reserved.iter();
         self.seating.hold(parties.find(|party| party.visitor == visitor)?.hold)
@@ -108,12 +106,12 @@ impl Sale {
         }
     }
 
-    pub(crate) fn check_waitlist(&self, claim: &mut InvariantReporter<'_>) {
+    pub(crate) fn check_waitlist(&self, report: &mut InvariantReporter<'_>) {
         let list = &self.extensions.waitlist;
         let mut holds = std::collections::BTreeSet::new();
         let repeated = list.parties().find(|party| !holds.insert(party.id));
-        claim("a party is on the waiting list once", repeated.is_none(), format!("{repeated:?}"));
-        claim(
+        report("a party is on the waiting list once", repeated.is_none(), format!("{repeated:?}"));
+        report(
             "parties wait in the order in which they joined",
             list.waiting.is_sorted_by_key(|party| party.visitor),
             String::new(),

@@ -50,7 +50,7 @@ impl Sale {
         orders.iter().filter_map(|order| self.tickets(*order).ok()).flatten().collect()
     }
 
-    /// Returns how many more of each add-on the orders allow. `held` has the section of each add-on that is on hold.
+    /// Returns each add-on section with how many more the orders allow. `held` has the section of each held add-on.
     pub(crate) fn spare_add_ons(&self, orders: &[OrderId], held: &[u16]) -> Vec<(u16, u32)> {
         let mut tickets = self.tickets_of_all(orders);
         let balances = |tickets: &[Ticket]| self.seating.add_on_balances(&[&sections(tickets)[..], held].concat());
@@ -102,30 +102,30 @@ impl Sale {
     }
 
     /// Returns the add-ons that a party has too many of, and whether each was used. Unused and newer ones come first.
-    pub(crate) fn orphans(&self, party: &Party) -> Vec<(bool, Ticket)> {
-        self.orphans_among(&self.tickets_of_all(&party.orders))
+    pub(crate) fn surplus_add_ons(&self, party: &Party) -> Vec<(bool, Ticket)> {
+        self.surplus_among(&self.tickets_of_all(&party.orders))
     }
 
-    /// Works like `orphans` for all parties, as if the `lost` tickets were gone.
-    pub(crate) fn orphans_without(&self, lost: &BTreeSet<TicketNumber>) -> Vec<(bool, Ticket)> {
+    /// Works like `surplus_add_ons` for all parties, as if the `lost` tickets were gone.
+    pub(crate) fn surplus_add_ons_without(&self, lost: &BTreeSet<TicketNumber>) -> Vec<(bool, Ticket)> {
         let parties = self.extensions.add_ons.iter().flat_map(|it| it.parties.values());
         Vec::from_iter(parties.flat_map(|party| {
             let mut tickets = self.tickets_of_all(&party.orders);
             tickets.retain(|it| !lost.contains(&it.number));
-            self.orphans_among(&tickets)
+            self.surplus_among(&tickets)
         }))
     }
 
-    fn orphans_among(&self, tickets: &[Ticket]) -> Vec<(bool, Ticket)> {
+    fn surplus_among(&self, tickets: &[Ticket]) -> Vec<(bool, Ticket)> {
         let is_used = |it: &Ticket| self.ticket_record(it.number).is_some_and(TicketRecord::has_entered);
         let mut candidates = Vec::from_iter(tickets.iter().rev().map(|it| (is_used(it), *it)));
         candidates.sort_by_key(|(is_used, _)| *is_used);
-        let mut orphans = Vec::new();
+        let mut surplus = Vec::new();
         for (section, balance) in self.seating.add_on_balances(&sections(tickets)) {
             let all = candidates.iter().filter(|(_, it)| it.place.section == section);
-            orphans.extend(all.take(balance.min(0).unsigned_abs() as usize).copied());
+            surplus.extend(all.take(balance.min(0).unsigned_abs() as usize).copied());
         }
-        orphans
+        surplus
     }
 
     pub(crate) fn check_add_ons(&self, claim: &mut InvariantReporter<'_>) {
@@ -141,7 +141,7 @@ impl Sale {
         claim("every add-on has a ticket", broken.is_none(), format!("{broken:?}"));
         if let Some(links) = &self.extensions.add_ons {
             let mut settled = links.parties.iter().filter(|(key, _)| !links.unsettled.contains(key));
-            let broken = settled.find(|(_, party)| !self.orphans(party).is_empty());
+            let broken = settled.find(|(_, party)| !self.surplus_add_ons(party).is_empty());
             claim("every add-on of a party has a ticket", broken.is_none(), format!("{broken:?}"));
         }
     }

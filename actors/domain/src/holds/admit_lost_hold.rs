@@ -1,5 +1,6 @@
-//! `AdmitLostHold`: exempts one request from the rule on who may sell, and from the end of online sales while the
-//! counter still sells. It precedes the hold of a reinstated order, which may have been sold before either applied.
+//! `AdmitLostHold`: lets the `PlaceHold` with one idempotency key through, although its partner may no longer sell or
+//! only the counter still sells. It precedes the hold of an order that is reinstated after a loss of data, because that
+//! order may have been sold before either restriction applied.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ impl Sale {
         success()
     }
 
-    /// Returns what the sales guard takes the `PlaceHold` with this key for.
+    /// Returns the action as which the sales guard checks the `PlaceHold` with this key.
     #[inline]
     pub(crate) fn hold_action(&self, key: IdempotencyKey) -> SaleAction {
         match &self.extensions.sellers {

@@ -1,7 +1,8 @@
-//! Applies the limits per buyer to a person, who is identified by the inbox of their email address.
+//! Applies the limits per buyer (tickets, discounts and seats that await a transfer) to a person, who is identified by
+//! their email address.
 //!
-//! Nothing is counted in advance. The vault finds a person's contacts by `Tags::mailbox`, and their orders and holds
-//! say what they have now. Refunds and restores therefore need no bookkeeping here.
+//! Nothing is counted in advance. The vault finds a person's contacts by `Tags::mailbox`, and each of their orders and
+//! holds gives a `Claim` on the limits. Refunds and restores therefore need no bookkeeping here.
 
 mod awaited;
 mod claims;
@@ -10,7 +11,7 @@ pub mod elsewhere;
 mod erased;
 mod unverified;
 
-pub(crate) use awaited::CAPPED;
+pub(crate) use awaited::LIMITS_MARKER;
 use claims::{Claim, Standing};
 pub use erased::ErasedBuyers;
 use onsale_core::change::Change;
@@ -25,9 +26,9 @@ use crate::command::Request;
 use crate::orders::vault::{Envelope, Tags, Vault};
 use crate::sale::Sale;
 
-/// The keyed hashes by which a person is found.
+/// The keyed hashes of an email address. All its aliases share `mailbox`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Inbox {
+pub struct EmailTags {
     pub mailbox: u128,
     /// Finds the contacts from before release 0.4, whose `mailbox` ignored no aliases.
     pub mail: u128,
@@ -42,20 +43,20 @@ pub enum BuyerCheck {
     ReplaceUnpaid,
 }
 
-stored!(Inbox: mailbox mail);
+stored!(EmailTags: mailbox mail);
 stored!(BuyerCheck: 1 Unverified, 2 Verified, 3 ReplaceUnpaid);
 
-impl From<&Tags> for Inbox {
-    fn from(tags: &Tags) -> Inbox {
-        Inbox { mailbox: tags.mailbox, mail: tags.mail }
+impl From<&Tags> for EmailTags {
+    fn from(tags: &Tags) -> EmailTags {
+        EmailTags { mailbox: tags.mailbox, mail: tags.mail }
     }
 }
 
 impl Vault {
-    /// Returns the inbox of a checkout whose partner asked for the limits.
-    fn checked_inbox(&self, order: OrderId) -> Option<Inbox> {
-        let (_, _, contact) = self.checkouts(order..=order).find(|(_, _, it)| it.counted.contains(&CAPPED))?;
-        Some(Inbox::from(&contact.envelope.tags))
+    /// Returns the address of a checkout whose partner asked for the limits.
+    fn limited_email(&self, order: OrderId) -> Option<EmailTags> {
+        let (_, _, contact) = self.checkouts(order..=order).find(|(_, _, it)| it.counted.contains(&LIMITS_MARKER))?;
+        Some(EmailTags::from(&contact.envelope.tags))
     }
 }
 
@@ -65,17 +66,18 @@ impl Sale {
         self.price_list().is_some_and(|(_, it)| it.list.limits.iter().any(|rule| rule.uses_per_buyer.is_some()))
     }
 
-    /// Returns the most tickets for one inbox, or 0 for no limit. Without a rule, a fair room allows those of one pass.
-    fn inbox_limit(&self) -> u32 {
+    /// Returns the most tickets for one person, or 0 for no limit. Without a rule, a fair room allows those of one
+    /// pass.
+    fn person_limit(&self) -> u32 {
         match (self.rules().buyer_limit, self.room()) {
             (0, Some(room)) if self.after_sale_header().room_options.is_fair => room.plan().pass_tickets.into(),
             (limit, _) => limit,
         }
     }
 
-    /// Returns whether any limit counts an inbox's paid orders.
-    pub fn limits_inboxes(&self) -> bool {
-        self.inbox_limit() > 0 || self.has_discounts_per_buyer()
+    /// Returns whether any limit counts a person's paid orders.
+    pub fn has_person_limits(&self) -> bool {
+        self.person_limit() > 0 || self.has_discounts_per_buyer()
     }
 
     /// Checks a checkout against its buyer's other orders. Returns the unpaid ones that must end to make room.
@@ -84,7 +86,7 @@ impl Sale {
         request: &Request<'_>,
         order: OrderId,
         hold: Option<HoldId>,
-        inbox: Inbox,
+        email: EmailTags,
         check: BuyerCheck,
         is_transfer: bool,
     ) -> Result<Vec<(OrderId, Option<HoldId>)>, Rejection> {
@@ -102,13 +104,15 @@ impl Sale {
         if is_transfer && held.is_some_and(|it| !self.has_room_to_wait(it.hold())) {
             return Err(Rejection::TransferLimit { max: 0 });
         }
-        if !is_transfer && !self.limits_inboxes() {
+        if !is_transfer && !self.has_person_limits() {
             return Ok(Vec::new());
         }
-        let mut others = self.claims_beside(&new, partner, inbox);
+        let mut others = self.other_claims(&new, partner, email);
         if check != BuyerCheck::Unverified {
-            others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_strangers(it, inbox));
+            others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_from_stranger(it, email));
         }
+        // Displace the buyer's unpaid orders, least firm first, until the new one fits. An expired one needs no
+        // consent.
         let (mut displaced, mut needs_consent) = (Vec::new(), false);
         while let Err(limit) = self.check_claim(&new, &others) {
             let in_the_way = others.iter().rposition(|it| it.standing >= Standing::Unpaid && it.adds_to(limit, &new));
@@ -134,16 +138,16 @@ impl Sale {
         channel: ChannelId,
         order: OrderId,
     ) -> Result<(), Rejection> {
-        let Some(inbox) = self.vault.checked_inbox(order).filter(|_| self.has(Feature::ResalesWithinLimit)) else {
+        let Some(email) = self.vault.limited_email(order).filter(|_| self.has(Feature::ResalesWithinLimit)) else {
             return Ok(());
         };
         let new = Claim::resale(order, channel);
-        let mut others = self.claims_beside(&new, partner, inbox);
+        let mut others = self.other_claims(&new, partner, email);
         others.retain(|it| it.standing != Standing::Expired);
         if self.extensions.corrections.unverified.contains(&order) {
             return self.check_claim(&new, &others).map_err(|_| Rejection::AddressUnverified);
         }
-        others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_strangers(it, inbox));
+        others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_from_stranger(it, email));
         self.check_claim(&new, &others)
     }
 
@@ -162,7 +166,7 @@ impl Sale {
         let Some(first) = moved.first() else {
             return Ok(());
         };
-        let mut others = self.claims_beside(first, partner, Inbox::from(&contact.tags));
+        let mut others = self.other_claims(first, partner, EmailTags::from(&contact.tags));
         others.retain(|it| it.standing != Standing::Readdressed && moved.iter().all(|own| own.order != it.order));
         // An order that exceeds a limit on its own, because staff sold it or lowered the limit, can still be corrected.
         if others.is_empty() {
@@ -176,27 +180,24 @@ impl Sale {
     }
 
     /// Returns the rules of a hold's price that the person has used up in orders that cannot be replaced.
-    pub(crate) fn used_discounts(&self, hold: &Hold, inbox: Inbox) -> Vec<u8> {
+    pub(crate) fn used_discounts(&self, hold: &Hold, email: EmailTags) -> Vec<u8> {
         let new = self.hold_claim(OrderId(0), hold);
-        let mut others = self.claims_beside(&new, hold.partner, inbox);
-        others.retain(|it| it.standing == Standing::Firm && !self.may_be_strangers(it, inbox));
+        let mut others = self.other_claims(&new, hold.partner, email);
+        others.retain(|it| it.standing == Standing::Firm && !self.may_be_from_stranger(it, email));
         new.used_up(&others).collect()
     }
 
     fn check_claim(&self, new: &Claim<'_>, others: &[Claim<'_>]) -> Result<(), Rejection> {
-        let tickets = |only_awaited: bool| {
-            let counted =
-                others.iter().filter(|it| (it.is_awaited || !only_awaited) && !self.seating.is_corporate(it.channel));
-            counted.map(|it| it.tickets).fold(0, u32::saturating_add)
-        };
+        let counted = || others.iter().filter(|it| !self.seating.is_corporate(it.channel));
         if !self.seating.is_corporate(new.channel) {
-            let (limit, already) = (self.inbox_limit(), tickets(false));
+            let (limit, already) = (self.person_limit(), counted().map(|it| it.tickets).fold(0, u32::saturating_add));
             // The hold alone was checked when it was placed, and is honoured if the limit was lowered since.
             if limit > 0 && already > 0 && already.saturating_add(new.tickets) > limit {
                 return Err(Rejection::LimitPerBuyer { limit, already });
             }
             let max = self.awaited_per_buyer();
-            if new.is_awaited && tickets(true).saturating_add(new.tickets) > max {
+            let awaited = counted().filter(|it| it.is_awaited).map(|it| it.tickets);
+            if new.is_awaited && awaited.fold(new.tickets, u32::saturating_add) > max {
                 return Err(Rejection::TransferLimit { max });
             }
         }

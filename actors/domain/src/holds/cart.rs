@@ -1,4 +1,4 @@
-//! Picks the seats of a cart, which a clerk or a renewal fills.
+//! Picks and prices the seats of a cart at the counter, or of a season ticket's renewal.
 
 use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{ChannelId, HoldId, SeatRef};
@@ -30,6 +30,8 @@ pub struct CounterCart {
 stored!(CounterCart: replaces [139: 1 sections] lines seats options takes_house_seats is_complimentary is_in_house);
 
 impl Sale {
+    /// An exempt cart ignores the waiting room, the limits per hold and per buyer, and the places kept for renewals.
+    /// `old_price` is that of the hold which the cart replaces.
     pub(crate) fn pick_cart(
         &mut self,
         request: &Request<'_>,

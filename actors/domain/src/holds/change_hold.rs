@@ -4,8 +4,7 @@
 //! The hold keeps the price list and the time by which it was priced, unless it costs less now.
 //! Only additional tickets need a waiting-room pass. Watchers see only the seats that differ.
 //!
-//! With inventory rules (`has_inventory`), a ticket can span several places, of which the first is its *head*. A
-//! *weight* counts both tickets and places, for limits and quotas.
+//! In `PickedTickets`, `heads` has each ticket's first place, and `weight` counts tickets and places for the limits.
 
 use onsale_core::change::{Change, Fact, SeatState};
 use onsale_core::digest::mix;

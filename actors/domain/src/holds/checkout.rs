@@ -13,7 +13,6 @@ impl Sale {
         self.check_checkout_at(hold, self.now_ms)
     }
 
-    /// Checks that a hold can be paid at `now_ms`.
     #[inline]
     pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
         if self.extensions.add_ons.is_some() {

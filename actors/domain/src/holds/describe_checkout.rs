@@ -27,8 +27,8 @@ impl Sale {
         let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
         let people = named.chain(contact);
-        // Answers travel with the holders, under their position instead of a place.
-        let (answers, holders): (Vec<_>, Vec<_>) = holders.iter().cloned().partition(|it| it.1.has_answers());
+        // `holders` also carries the answers to the event's questions: at 0 for the order, and from 1 for its tickets.
+        let (answers, holders): (Vec<_>, Vec<_>) = holders.iter().cloned().partition(|(_, it)| it.has_answers());
         let holders = holders.as_slice();
         check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
@@ -40,7 +40,8 @@ impl Sale {
             let held = self.seating.check_hold(hold, partner)?;
             self.orders.check_no_open_payment(hold)?;
             let tickets = self.seating.tickets_in(&held.hold().seats);
-            if holders.iter().any(|it| u32::from(it.0) >= tickets) || answers.iter().any(|it| u32::from(it.0) > tickets)
+            if holders.iter().any(|(place, _)| u32::from(*place) >= tickets)
+                || answers.iter().any(|(position, _)| u32::from(*position) > tickets)
             {
                 return Err(Rejection::UnknownTicket);
             }
@@ -84,7 +85,6 @@ impl Sale {
         let entries = self.vault.checkouts(order..=order);
         let selected = entries.filter(|(_, _, entry)| predicate(self, entry));
         let numbers: Vec<u32> = selected.map(|(_, number, _)| number).collect();
-        let remove = |number| self.vault.remove(number);
-        numbers.into_iter().filter_map(remove).collect()
+        numbers.into_iter().filter_map(|number| self.vault.remove(number)).collect()
     }
 }

@@ -6,7 +6,6 @@ use onsale_core::inventory::Trip;
 
 use crate::sale::Sale;
 
-/// The details of an active hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HoldDetails {
     /// In the order of the tickets in the hold's price.
@@ -41,12 +40,12 @@ impl Sale {
             is_add_on: self.sells_add_ons_in(place.section),
         };
         let tickets = self.places_of(&primary_places).map(ticket).collect();
-        let total = |by_post| {
+        let total_with = |by_post| {
             let prices = self.orders.prices()?;
             let current = prices.clone_hold_price(hold.id)?;
             Some(prices.check_delivery(current, hold.channel, by_post, None).ok()?.total())
         };
-        let (by_post, without_post) = (total(true).unwrap_or(0), total(false).unwrap_or(0));
+        let [by_post, without_post] = [true, false].map(|by_post| total_with(by_post).unwrap_or(0));
         HoldDetails {
             tickets,
             trip,

@@ -1,5 +1,5 @@
 //! Places short-lived holds on exact seats that the same command then sells. Late payments, exchanges, resales and
-//! box-office leases use them. A *place* is a seat or a standing place.
+//! box-office leases use them.
 
 use onsale_core::change::{Change, Fact, SeatState};
 use onsale_core::hold::Hold;

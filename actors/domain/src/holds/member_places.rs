@@ -1,12 +1,13 @@
-//! Counts yearly cards against an event's capacity. A card that enters takes a place with a hold that nobody can buy,
-//! so every way of selling sees that place as taken. Like a ticket, the card keeps it after an exit.
+//! Counts the visits of membership cards against an event's capacity. When a card enters, it takes a place with a hold
+//! that nobody can buy, so every way of selling sees that place as taken. Like a ticket, it keeps the place after an
+//! exit.
 
 use std::collections::BTreeSet;
 
 use onsale_core::change::Change;
 use onsale_core::digest::hash_key;
 use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
-use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId};
+use onsale_core::ids::{BuyerId, HoldId};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::{ClosedCategories, Terms};
 use onsale_core::stored::Stored as _;
@@ -18,8 +19,16 @@ use crate::sale::Sale;
 /// A card keeps its place until entry there ends, and at most this long.
 const VISIT_MAX_MS: u64 = 12 * 3_600_000;
 
+/// A time during which some sections admit visitors.
+struct EntryPeriod<'a> {
+    from_ms: u64,
+    until_ms: u64,
+    sections: &'a [u16],
+}
+
 impl Sale {
-    /// Takes a place for a card, unless it has one. It fails only if the event has places for a visit, and all are taken.
+    /// Takes a place for a card, unless it has one. It fails only if the event has places for a visit, and all are
+    /// taken.
     pub(crate) fn take_card_place(
         &mut self,
         card: CardKey,
@@ -55,13 +64,8 @@ impl Sale {
                 options: None,
             };
             if let Ok(picked) = self.seating.pick(&hold, &ClosedCategories::default()) {
-                let request = Request {
-                    partner: PartnerId(0),
-                    channel: ChannelId(0),
-                    key: IdempotencyKey(0),
-                    hash: 0,
-                    command: Command::ExpireHolds,
-                };
+                // `hold_picked` reads only the partner and the channel, so any command will do.
+                let request = Request::internal(Command::ExpireHolds);
                 let ttl_ms = until_ms.saturating_sub(self.now_ms).min(VISIT_MAX_MS) as u32;
                 self.hold_picked(&request, &hold, Terms { seats: 1, ttl_ms }, picked, None, changes);
                 return Ok(());
@@ -78,21 +82,22 @@ impl Sale {
         let rules = &self.policy().entry.rules;
         let mut periods = Vec::from_iter(rules.iter().map(|rule| {
             let sections = if rule.sections.is_empty() { &all } else { &rule.sections };
-            (rule.from_ms.max(self.now_ms), if rule.until_ms == 0 { ends_ms } else { rule.until_ms }, sections)
+            let until_ms = if rule.until_ms == 0 { ends_ms } else { rule.until_ms };
+            EntryPeriod { from_ms: rule.from_ms.max(self.now_ms), until_ms, sections }
         }));
         if rules.is_empty() {
-            periods.push((self.now_ms, ends_ms, &all));
+            periods.push(EntryPeriod { from_ms: self.now_ms, until_ms: ends_ms, sections: &all });
         }
-        // Beside time slots, other sections sell such things as season passes, and are no part of the capacity.
+        // In an event with time slots, the other sections sell such things as season passes, and are not capacity.
         let slots = BTreeSet::from_iter(self.inventory().slots.iter().map(|it| it.section));
         let is_usable =
             |section: &u16| self.seating.is_ordinary(*section) && (slots.is_empty() || slots.contains(section));
-        periods.retain(|(from_ms, until_ms, sections)| {
+        periods.retain(|EntryPeriod { from_ms, until_ms, sections }| {
             from_ms < until_ms && from_ms.saturating_sub(self.now_ms) < VISIT_MAX_MS && sections.iter().any(is_usable)
         });
-        let first_ms = periods.iter().map(|it| it.0).min();
-        let current = periods.iter().filter(|it| Some(it.0) == first_ms);
-        let mut found = Vec::from_iter(current.flat_map(|(_, until_ms, sections)| {
+        let first_ms = periods.iter().map(|it| it.from_ms).min();
+        let current = periods.iter().filter(|it| Some(it.from_ms) == first_ms);
+        let mut found = Vec::from_iter(current.flat_map(|EntryPeriod { until_ms, sections, .. }| {
             sections.iter().copied().filter(is_usable).map(move |section| (section, *until_ms))
         }));
         found.sort_by_key(|(section, _)| self.seating.is_seated(*section));

@@ -7,7 +7,7 @@
 //! 4. The buyer's limit and the channel's quota allow the tickets.
 //! 5. Each line's seats are available (`onsale_core::seating::pick`). Seats of earlier lines count as taken.
 //! 6. The price list, if any, lets the buyer have these tickets, and prices them.
-//! 7. The organiser has granted what the price needs of its `shared_codes`.
+//! 7. The organiser has granted the uses of the promo codes that its events share (`shared_codes`).
 //!
 //! Events with inventory rules use `place_composed_hold.rs`.
 
@@ -82,7 +82,6 @@ impl Sale {
         price: Option<NewPrice>,
         changes: &mut Vec<Change>,
     ) -> Done {
-        // All checks have passed, and the state changes from here on.
         self.checks_passed = true;
         let deadline_ms = self.now_ms.saturating_add(u64::from(ttl_ms));
         let (hold, buyer) = (cmd.hold, cmd.buyer);

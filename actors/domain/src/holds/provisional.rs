@@ -1,6 +1,7 @@
-//! Finds the purchases that a sale would accept by its own time, but that are over by a later, unconfirmed one.
+//! Rejects purchases whose deadline has passed by the system clock, but not yet by log time.
 //!
-//! The leader refuses them without a log entry, so a clock that was wrong leaves no trace in the sale.
+//! After the system clock jumps ahead, log time stays *provisional* and ignores the jump until it is confirmed. The
+//! leader refuses these purchases without a log entry, so a clock that was wrong leaves no trace in the sale.
 
 use onsale_core::hold_request::HoldLine;
 use onsale_core::ids::{HoldId, SeatRef};
@@ -17,15 +18,15 @@ impl Sale {
         if self.has_cached_outcome(request.partner, request.key) || self.has_referenced_call(request) {
             return None;
         }
-        if matches!(request.command, Command::PlaceHold(_)) && self.passes_by(self.counter_only_ms(), later_ms) {
+        if matches!(request.command, Command::PlaceHold(_)) && self.ends_within_jump(self.counter_only_ms(), later_ms) {
             return Some(Rejection::NotOnSale { phase: Phase::Closed });
         }
         match &request.command {
-            Command::PlaceHold(it) => self
-                .purchase_rejection(it.lines, it.seats, it.sections, later_ms)
-                .or_else(|| self.type_rejection(it.options.map_or(&[][..], |it| &it.tickets), later_ms)),
-            Command::ChangeHold(it) if !it.lines.is_empty() => {
-                self.purchase_rejection(it.lines, it.seats, it.sections, later_ms)
+            Command::PlaceHold(hold) => self
+                .purchase_rejection(hold.lines, hold.seats, hold.sections, later_ms)
+                .or_else(|| self.type_rejection(hold.options.map_or(&[][..], |it| &it.tickets), later_ms)),
+            Command::ChangeHold(change) if !change.lines.is_empty() => {
+                self.purchase_rejection(change.lines, change.seats, change.sections, later_ms)
             }
             Command::ConfirmHold { hold, .. } | Command::StartPayment { hold, .. } => {
                 self.checkout_rejection(*hold, later_ms)
@@ -41,7 +42,9 @@ impl Sale {
                 Service::PayBasket { event, basket, .. } => {
                     self.checkout_rejection(basket.parts.iter().find(|it| it.event == *event)?.hold, later_ms)
                 }
-                Service::MakeDeal { ask } if ask.deal.has_hold() => self.checkout_rejection(ask.hold, later_ms),
+                Service::MakeDeal { params } if params.deal.has_hold() => {
+                    self.checkout_rejection(params.hold, later_ms)
+                }
                 Service::MakeDeal { .. } | Service::ExchangeAtCounter { .. } | Service::LeaseSeats { .. } => {
                     self.purchase_rejection(&[], &[], &[], later_ms)
                 }
@@ -58,7 +61,7 @@ impl Sale {
         named: &[u16],
         later_ms: u64,
     ) -> Option<Rejection> {
-        if self.passes_by(self.sale_closes_ms(), later_ms) {
+        if self.ends_within_jump(self.sale_closes_ms(), later_ms) {
             return Some(Rejection::NotOnSale { phase: Phase::Closed });
         }
         let mut sections = Vec::from_iter(seats.iter().map(|it| it.section).chain(named.iter().copied()));
@@ -73,11 +76,11 @@ impl Sale {
                 HoldLine::BestAvailable { .. } | HoldLine::Seats { .. } => {}
             }
         }
-        let section = sections.into_iter().find(|it| {
-            self.passes_by(self.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
-                || self.passes_by(self.section_entry_ends_ms(*it), later_ms)
-                || self.passes_by(self.departs_ms(*it), later_ms)
-                || self.passes_by(self.batches_end_ms(*it), later_ms)
+        let section = sections.into_iter().find(|&section| {
+            let slot_ms = self.slot(section).map(|slot| slot.sold_until_ms);
+            [slot_ms, self.section_entry_ends_ms(section), self.departs_ms(section), self.batches_end_ms(section)]
+                .into_iter()
+                .any(|deadline_ms| self.ends_within_jump(deadline_ms, later_ms))
         })?;
         Some(Rejection::SectionNotOnSale { section, from_ms: 0 })
     }
@@ -87,7 +90,7 @@ impl Sale {
         let (_, prices) = self.price_list()?;
         let has_default = choices.is_empty() || choices.iter().any(|it| it.kind.is_empty() && it.count > 0);
         let (ticket_type, _) = (0..=u16::MAX).zip(&prices.list.types).find(|(number, kind)| {
-            self.passes_by(Some(kind.until_ms), later_ms)
+            self.ends_within_jump(Some(kind.until_ms), later_ms)
                 && (*number == 0 && has_default || choices.iter().any(|it| it.kind.is(&kind.id) && it.count > 0))
         })?;
         Some(Rejection::TicketTypeNotOnSale { ticket_type })
@@ -105,17 +108,18 @@ impl Sale {
         let runs = self.seating.hold(hold)?.seats.as_slice().iter();
         let event_ms = self.event_ends_ms().map(|at_ms| at_ms.max(self.sale_closes_ms().unwrap_or(0)));
         let mut ends = runs.filter_map(|run| self.section_entry_ends_ms(run.section).or(event_ms));
-        let until_ms = ends.find(|at_ms| self.passes_by(Some(*at_ms), later_ms))?;
+        let until_ms = ends.find(|at_ms| self.ends_within_jump(Some(*at_ms), later_ms))?;
         Some(Rejection::EntryEnded { until_ms })
     }
 
     /// Returns the end of a section's last entry rule, if all have one.
     fn section_entry_ends_ms(&self, section: u16) -> Option<u64> {
-        Some(self.product(section).validity().1).filter(|at_ms| *at_ms > 0)
+        let (_, until_ms) = self.product(section).validity();
+        (until_ms > 0).then_some(until_ms)
     }
 
     /// Returns whether a deadline lies between the sale's time and `later_ms`. The sale itself enforces earlier ones.
-    fn passes_by(&self, deadline_ms: Option<u64>, later_ms: u64) -> bool {
+    fn ends_within_jump(&self, deadline_ms: Option<u64>, later_ms: u64) -> bool {
         deadline_ms.is_some_and(|at_ms| self.now_ms < at_ms && at_ms <= later_ms)
     }
 }

@@ -31,16 +31,16 @@ impl Sale {
 
         let owner = self.seating.buyer(partner, buyer);
         let add_ons = self.add_ons();
-        let mut rest = None;
+        let mut new_price = None;
         if let Some(prices) = self.orders.prices_mut() {
             let remaining = self.seating.remaining_sections(&held.hold().seats, split.freed());
-            rest = prices.check_shrink_hold(id, channel, owner, &remaining, &add_ons)?;
+            new_price = prices.check_shrink_hold(id, channel, owner, &remaining, &add_ons)?;
         }
 
         self.checks_passed = true;
         let (freed, left) = self.seating.release_part(held, split);
-        if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
-            prices.shrink_hold(rest, id, owner);
+        if let Some((prices, new_price)) = self.orders.prices_mut().zip(new_price) {
+            prices.shrink_hold(new_price, id, owner);
         }
         self.credit_pass(buyer, partner, &freed);
         self.emit_seats(freed.as_slice(), SeatState::Held, SeatState::Free, changes);

@@ -50,11 +50,11 @@ impl Sale {
         };
         self.checks_passed = true;
         action(room, self.now_ms)?;
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 
-    /// Works like `tickets_left`, within the largest quota among the visitors' channels. Otherwise the whole queue would
-    /// lose its turns to tickets that are kept for other sellers.
+    /// Works like `tickets_left`, within the largest quota among the visitors' channels. Otherwise the whole queue
+    /// would lose its turns to tickets that are kept for other sellers.
     pub fn tickets_for_visitors(&self, now_ms: u64) -> (u32, u32) {
         let (available, later) = self.tickets_left(now_ms);
         if self.rules().channels.is_empty() {
@@ -64,7 +64,7 @@ impl Sale {
         (quotas.max().map_or(available, |quota| quota.min(available)), later)
     }
 
-    /// Shrinks the passes of a fair room once some of its waiting visitors could take all tickets from the others.
+    /// Shrinks the passes of a fair room when tickets are scarce, so that a few visitors cannot take them all.
     pub(crate) fn ration_passes(&mut self) {
         let Some(tickets) = self.after_sale_header().room_options.scarce_pass_tickets else {
             return;
@@ -106,7 +106,8 @@ impl Sale {
         self.check_visitor_limit(params, partner, channel, seats)
     }
 
-    /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have several.
+    /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have
+    /// several.
     #[inline]
     fn has_named_passes(&self) -> bool {
         self.is_high_demand() && self.has(Feature::NamedVisitors) && !self.seating.has_inventory()

@@ -1,4 +1,5 @@
-//! Keeps the balances of money that one event's order has borrowed from a payment in another.
+//! Tracks money that was paid in one event and funds an order in another. The first event records a *loan*, and the
+//! second a matching *share*; see `orders::purchase`.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,6 @@ use crate::sale::after_sale::{Fund, FundSource};
 const SHARES_MAX: usize = 256;
 
 impl Sale {
-    /// Returns the loans of a payment or a share, each with its order.
     pub(crate) fn loans_from(&self, source: FundSource) -> Vec<(OrderId, Loan)> {
         let orders = match source {
             FundSource::Payment { order } => self.orders_funded_by(order),
@@ -37,7 +37,6 @@ impl Sale {
         }
     }
 
-    /// Returns the order that got a share, and those that it was exchanged for in this event.
     pub(crate) fn share_holders(&self, source: FundSource) -> Vec<OrderId> {
         self.borrowed(source).map_or_else(Vec::new, |it| self.with_successors(it.order))
     }
@@ -53,7 +52,7 @@ impl Sale {
         holders
     }
 
-    /// Lowers a share and drafts that, without telling the lender.
+    /// Lowers a share and drafts the ledger leg, without notifying the lender.
     pub(crate) fn drop_borrowed(&mut self, Fund { source, amount }: Fund) {
         self.draft(Account::Clearing, amount.saturating_neg());
         if let FundSource::Share { id } = source
@@ -72,7 +71,8 @@ impl Sale {
     pub(crate) fn send_share_balances(&mut self, shares: impl IntoIterator<Item = (ShareId, Share)>) {
         let mut by_lender = BTreeMap::<_, Vec<_>>::new();
         for (id, share) in shares {
-            by_lender.entry(share.lender.0).or_default().push((id, share));
+            let (lender, _) = share.lender;
+            by_lender.entry(lender).or_default().push((id, share));
         }
         for (lender, shares) in by_lender {
             for shares in shares.chunks(SHARES_MAX).map(Vec::from) {

@@ -1,4 +1,4 @@
-//! Money that a person has to pay out, because no payment provider will.
+//! Money that staff or a partner must pay out, because no payment provider will.
 
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::stored;

@@ -10,6 +10,7 @@ use onsale_core::order::OrderState;
 use onsale_core::venue::{SectionPlan, Venue};
 
 use crate::sale::SaleImage;
+use crate::sale::after_sale::Fund;
 
 /// Tickets of one type in one category and channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +35,7 @@ pub struct Earnings {
     pub without_price: u32,
     /// The sum that buyers paid, including fees and taxes.
     pub total: i64,
-    /// The tax included in `total`.
+    /// Included in `total`.
     pub tax: i64,
 }
 
@@ -51,34 +52,31 @@ impl SaleImage {
         };
         let state = prices.state();
         let (lists, prices) = (state.lists, state.of_orders);
-        // Logs written before `NetOrderPrices` count the original prices, so their cases are ignored.
+        // Logs written before `NetOrderPrices` count the original prices, without after-sale changes.
         let is_net = Feature::NetOrderPrices.is_active_at(self.level);
         let after_sale = self.after_sale.iter().filter(|_| is_net);
-        let records = collect_map(after_sale.flat_map(|image| image.cases()));
+        let records = collect_map(after_sale.flat_map(|image| image.records()));
         for record in records.values().filter(|record| record.withheld() > 0) {
             earnings.total = earnings.total.saturating_add(record.withheld());
             earnings.tax = earnings.tax.saturating_add(record.withheld_tax());
         }
-        // Collect one row for each ticket.
         let mut earned = Vec::new();
         for order in self.orders() {
             if order.state != OrderState::Paid {
                 continue;
             }
             earnings.orders = earnings.orders.saturating_add(1);
-            let Ok(at) = prices.binary_search_by_key(&order.id, |(id, _)| *id) else {
+            let found = prices.binary_search_by_key(&order.id, |(id, _)| *id);
+            let Some((_, price)) = found.ok().and_then(|index| prices.get(index)) else {
                 earnings.without_price = earnings.without_price.saturating_add(1);
-                continue;
-            };
-            let Some((_, price)) = prices.get(at) else {
                 continue;
             };
             // Price list versions count from 1.
             let Some(version) = lists.get((price.version as usize).wrapping_sub(1)) else {
                 continue;
             };
-            // Scale the price down to the money that the order still has. `false` says that it is not cancelled.
-            let paid = records.get(&order.id).and_then(|record| record.paid(false));
+            // Scale the price down to the money that the order still has.
+            let paid = records.get(&order.id).map(|record| Fund::total(&record.funds));
             let price = version.list.net_price(price, paid, order.channel);
             earnings.total = earnings.total.saturating_add(price.total);
             earnings.tax = earnings.tax.saturating_add(price.tax);

@@ -1,8 +1,8 @@
 //! Gift cards: vouchers that belong to the organiser, and pay in any of its events.
 //!
 //! An event records what each order has added to a card or taken from it, and reports every changed `Entry`. The
-//! organiser's `book` adds the entries up, so a card's balance is its part of the events' voucher accounts. An event takes
-//! money from a card only under a `reservation` that the organiser has granted. Cards come from `issuing`.
+//! organiser's `book` adds the entries up to the card's balance. An event takes money from a card only under a
+//! `reservation` that the organiser has granted.
 
 mod block_gift_card;
 mod book;
@@ -62,14 +62,14 @@ pub struct Entry {
     pub is_disputed: bool,
     /// The card has paid with money that is disputed or gone, so the order's tickets do not admit.
     pub is_suspended: bool,
-    /// The end of the code, if the event has generated it.
+    /// The last characters of the code, if the event has generated it.
     ending: Option<[u8; 4]>,
     reservation: Option<Reservation>,
     /// The only valid code of a sold card whose first code was replaced.
     new_code: Option<NewCode>,
 }
 
-/// Of two, the greater is the newer.
+/// A replacement code. Newer ones compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct NewCode {
     generation: u32,
@@ -177,9 +177,9 @@ impl GiftCards {
         self.entries.iter()
     }
 
-    fn store(&mut self, id: EntryId, entry: Entry) {
-        if id.0 == NO_ORDER && entry.net() > 0 {
-            self.frozen_vouchers.remove(&id.1);
+    fn store(&mut self, id @ (order, key): EntryId, entry: Entry) {
+        if order == NO_ORDER && entry.net() > 0 {
+            self.frozen_vouchers.remove(&key);
         }
         if let Some(old) = self.entries.get(id).and_then(|it| it.reservation) {
             match old.hold {
@@ -207,7 +207,6 @@ impl Sale {
         self.gift_cards().is_some_and(|it| it.is_selling)
     }
 
-    /// Returns whether gift cards tie the event to its organiser.
     pub fn has_gift_cards(&self) -> bool {
         self.sells_gift_cards() || self.gift_entries().next().is_some()
     }
@@ -253,7 +252,6 @@ impl Sale {
         self.gift_cards()?.entries.get(id)
     }
 
-    /// Checks that the event can use the cards of an organiser.
     pub(crate) fn check_gift_organiser(&self, organiser: SaleId) -> Result<(), Rejection> {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let is_other = self.gift_cards().is_some_and(|it| it.organiser != organiser);
@@ -263,20 +261,20 @@ impl Sale {
         self.check_protocol_capacity()
     }
 
-    /// The first secret stays.
+    /// Links the event to an organiser's cards. An existing secret is kept.
     pub(crate) fn join_gift_cards(&mut self, organiser: SaleId, secret: Option<[u8; 32]>) {
         let cards = self.gift_cards_mut();
         (cards.organiser, cards.secret) = (organiser, cards.secret.or(secret));
     }
 
-    /// Changes an entry, tells the organiser, and drafts the voucher account. Returns the amount that it credits.
+    /// Changes an entry, reports it, and drafts the voucher account. Returns the amount that it credits.
     pub(crate) fn change_gift_entry(&mut self, id: EntryId, change: impl FnOnce(&mut Entry)) -> i64 {
         let old = self.gift_entry(id).unwrap_or_default();
         let mut new = old;
         change(&mut new);
         if new != old {
             self.gift_cards_mut().store(id, new);
-            self.report_gift_entries(vec![(id, new)], false);
+            self.report_gift_entries(vec![(id, new)]);
         }
         let amount = new.posted().saturating_sub(old.posted());
         if amount != 0 {
@@ -287,16 +285,15 @@ impl Sale {
         amount
     }
 
-    fn report_gift_entries(&mut self, entries: Vec<(EntryId, Entry)>, is_complete: bool) {
+    fn report_gift_entries(&mut self, entries: Vec<(EntryId, Entry)>) {
         if let Some(organiser) = self.gift_cards().map(|it| it.organiser) {
-            self.report_gift_entries_to(organiser, entries, is_complete);
+            self.send(organiser, Message::GiftCardReport { report: self.gift_report(entries) });
         }
     }
 
-    fn report_gift_entries_to(&mut self, to: SaleId, entries: Vec<(EntryId, Entry)>, is_complete: bool) {
+    fn gift_report(&self, entries: Vec<(EntryId, Entry)>) -> Report {
         let (is_test, unit) = (self.rules().test_mode, self.money_unit());
-        let report = Report { is_selling: self.sells_gift_cards(), is_test, unit, entries, is_complete };
-        self.send(to, Message::GiftCardReport { report });
+        Report { is_selling: self.sells_gift_cards(), is_test, unit, entries, is_complete: false }
     }
 
     /// Works like `repay` for money that may have come from a gift card.
@@ -311,12 +308,12 @@ impl Sale {
         }
     }
 
-    pub(crate) fn receive_gift_reply(&mut self, id: EntryId, reply: Reply) {
+    pub(crate) fn receive_gift_reply(&mut self, id @ (_, key): EntryId, reply: Reply) {
         match reply {
             Reply::Decided { request, is_granted } => self.decide_gift_reservation(id, request, is_granted),
             Reply::Revoked { request } => self.revoke_gift_reservation(id, request),
             Reply::WriteOff { total } => self.write_off_gift_card(id, total),
-            Reply::Duplicate => self.withdraw_imported_gift_card(id.1),
+            Reply::Duplicate => self.withdraw_imported_gift_card(key),
             Reply::Suspension { is_suspended } => self.on_gift_card_suspension(id, is_suspended),
         }
     }

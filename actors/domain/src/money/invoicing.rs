@@ -1,9 +1,8 @@
 //! Invoices as documents: numbered, and frozen with their seller and wording.
 //!
-//! The sale decides the amounts (`money/invoicing/issue.rs`). Its leader turns them into [`Document`]s and *files* them
-//! with the organiser, which numbers them and keeps their customers (`money/invoicing/archive.rs`). The event then
-//! records a copy. `drafts` derives what is left to file from the sale and the filed documents, so the work resumes
-//! after any failure.
+//! The sale decides the amounts (`issue`). Its leader turns them into [`Document`]s and *files* them with the
+//! organiser, which numbers them and keeps their customers (`archive`). The event then records a copy. `drafts` derives
+//! what is left to file, so the work resumes after any failure.
 
 pub mod archive;
 mod drafts;
@@ -144,7 +143,6 @@ impl Document {
     }
 }
 
-/// Returns the invoices less the credit notes.
 pub fn balance(documents: &[Arc<Document>]) -> InvoiceAmounts {
     InvoiceAmounts::sum(documents.iter().map(|it| (it.sign(), &it.amounts)))
 }

@@ -134,7 +134,6 @@ fn totals(legs: &[Leg]) -> impl Iterator<Item = i64> {
 }
 
 impl Account {
-    /// Returns the number of the custodian to which the account belongs.
     pub fn custodian(self) -> Option<u32> {
         match self {
             Account::Held { custodian: provider }
@@ -207,12 +206,10 @@ impl Ledger {
         &self.custodians
     }
 
-    /// Returns the custodian to which an account belongs.
     pub fn custodian(&self, account: Account) -> Option<Custodian> {
         self.custodians.get(account.custodian()? as usize).copied()
     }
 
-    /// Returns the names of the payment providers that the ledger has accounts for.
     pub fn providers(&self) -> Vec<ShortString> {
         Vec::from_iter(self.custodians.iter().filter_map(|it| it.provider()))
     }
@@ -222,7 +219,6 @@ impl Ledger {
         self.postings.iter()
     }
 
-    /// Returns the postings of one millisecond.
     pub(crate) fn postings_at(&self, at_ms: u64) -> impl Iterator<Item = &Posting> {
         let (mut low, mut high) = (0, self.postings.len());
         while low < high {
@@ -263,9 +259,8 @@ impl Ledger {
 
     /// Returns a custodian's number, assigning one on first use.
     pub(crate) fn number_of(&mut self, custodian: Custodian) -> u32 {
-        let found = self.custodians.iter().position(|it| *it == custodian);
-        let number = found.unwrap_or(self.custodians.len());
-        if found.is_none() {
+        let number = self.custodians.iter().position(|it| *it == custodian).unwrap_or(self.custodians.len());
+        if number == self.custodians.len() {
             self.add_custodian(custodian);
         }
         number as u32
@@ -289,7 +284,6 @@ impl Ledger {
     pub(crate) fn draft_charges(&mut self, payment: &Payment, charges: &[Charge], sign: i64) {
         for charge in charges {
             let provider = self.provider(payment.provider_of(charge));
-            // Each `leg` call drafts an account's debit, then its credit.
             let mut leg = |account, debit: i64, credit: i64| {
                 let amount = debit.wrapping_sub(credit).wrapping_mul(sign);
                 self.draft(account, charge.money.currency, amount);

@@ -48,6 +48,10 @@ impl Sale {
         premium.map_or(0, |premium| premium.fund.amount)
     }
 
+    pub(crate) fn refunded_total(&self, order: OrderId) -> i64 {
+        self.after_sale_record(order).map_or(0, |record| record.returned)
+    }
+
     pub(crate) fn money_of(&self, order: OrderId) -> OrderMoney {
         self.recorded_money(order).cloned().unwrap_or_else(|| self.unrecorded_money(order))
     }
@@ -67,7 +71,6 @@ impl Sale {
         self.change_after_sale_record(order, |record| record.money = Some(Box::new(money)));
     }
 
-    /// Computes the money of an order that has no `OrderMoney` yet.
     fn unrecorded_money(&self, order: OrderId) -> OrderMoney {
         let mut money = OrderMoney {
             posted: self.earned_shares(order),

@@ -1,4 +1,4 @@
-//! Reads the ledger by partner, for statements. It divides the sales, refunds and commission of `revenue`.
+//! Reads the ledger by partner, for statements: sales, refunds and commission, as in `revenue`.
 //!
 //! For each partner, `Gross` less all other items is the balance of its ledger account.
 

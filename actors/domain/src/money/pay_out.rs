@@ -1,6 +1,4 @@
 //! `PayOut`: a clerk hands a buyer the whole refund that is owed. A second attempt finds nothing owed, and is rejected.
-//!
-//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
 
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;

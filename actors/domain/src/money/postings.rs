@@ -8,7 +8,8 @@ use std::sync::Arc;
 use onsale_core::features::Feature;
 use onsale_core::ids::{ChannelId, OrderId, PartnerId};
 use onsale_core::orders::payments::Currency;
-use onsale_core::orders::{Charge, Orders, Prices};
+use onsale_core::orders::{Charge, Orders, Payments, Prices};
+use onsale_core::outcome::SeatRuns;
 use onsale_core::price::Price;
 
 use crate::event::policy::Referral;
@@ -24,12 +25,11 @@ impl Sale {
         self.orders.prices().map_or([0; 3], Prices::currency)
     }
 
-    /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
         self.shares_with(order, price, sections, self.referral_terms(order))
     }
 
-    /// Works like `shares`, as if the order had this referral code.
+    /// Works like `shares`, as if the order had this referral.
     pub(crate) fn shares_with(
         &self,
         order: OrderId,
@@ -55,11 +55,13 @@ impl Sale {
 
     /// Returns the section in which each ticket of an order was bought.
     pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
-        if let Some(sections) = self.bought_sections(order) {
-            return sections;
-        }
-        let primary = self.sold_seats(order).map(|sold| self.seating.primary_places(&sold.seats));
-        primary.iter().flat_map(|runs| self.places_of(runs)).map(|place| place.section).collect()
+        let current = || self.sold_seats(order).map(|sold| self.sections_in(&sold.seats));
+        self.bought_sections(order).or_else(current).unwrap_or_default()
+    }
+
+    pub(crate) fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
+        let primary = self.seating.primary_places(places);
+        self.places_of(&primary).map(|place| place.section).collect()
     }
 
     /// Announces a new order in the outbox, drafts each party's share of it, and returns its total.
@@ -159,6 +161,11 @@ impl Sale {
         result
     }
 
+    /// Like `update_payment_and_draft`, but skips `change` if the event has no payments.
+    pub(crate) fn change_payments_and_draft(&mut self, order: OrderId, change: impl FnOnce(&mut Payments)) {
+        self.update_payment_and_draft(order, |orders| orders.payments_mut().ok().map(change));
+    }
+
     /// Drafts the cash that an order's payment holds. A `sign` of 1 adds it, and -1 takes it out.
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
         if let Some(payment) = self.orders.payments().and_then(|it| it.get(order)) {
@@ -180,11 +187,7 @@ impl Sale {
             FundSource::Share { id: order } => self.return_share(order, amount),
             FundSource::Payment { order } => {
                 let (is_over, now_ms) = (!self.is_paid(order), self.now_ms);
-                self.update_payment_and_draft(order, |orders| {
-                    if let Ok(payments) = orders.payments_mut() {
-                        payments.schedule_refund(order, amount, is_over, now_ms);
-                    }
-                });
+                self.change_payments_and_draft(order, |it| it.schedule_refund(order, amount, is_over, now_ms));
             }
         }
     }
@@ -200,8 +203,7 @@ impl Sale {
             self.update_issued_cards(cause, order);
         }
         if let Some(number) = self.after_sale.ledger.post(self.now_ms, cause, order) {
-            // Version 2 of the replicated log's rules keeps no refund records, so index the order's ledger entries
-            // instead.
+            // Log level 2 keeps no refund records, so index the order's postings instead.
             if !self.has(Feature::Reversals) && cause.amends_a_sale() {
                 self.after_sale.level_2_postings.insert((order, number));
             }
@@ -226,11 +228,7 @@ impl Sale {
     /// Changes a charge without affecting any ticket, and posts the difference to the ledger.
     pub(crate) fn change_charge(&mut self, order: OrderId, index: usize, change: impl FnOnce(&mut Charge)) {
         self.checks_passed = true;
-        self.update_payment_and_draft(order, |orders| {
-            if let Ok(payments) = orders.payments_mut() {
-                payments.update_charge(order, index, change);
-            }
-        });
+        self.change_payments_and_draft(order, |payments| payments.update_charge(order, index, change));
         if self.charge_at(order, index).is_some_and(Charge::is_lost) {
             self.after_sale.ledger.draft_loss();
         }
@@ -258,9 +256,7 @@ impl Sale {
     /// Returns part of this event's share to the first event. The caller must post the ledger draft.
     pub(crate) fn return_share(&mut self, order: OrderId, amount: i64) {
         self.draft(Account::Clearing, amount.saturating_neg());
-        self.change_share(order, |share| {
-            share.left = share.left.saturating_sub(amount);
-        });
+        self.change_share(order, |share| share.left = share.left.saturating_sub(amount));
     }
 
     pub(crate) fn change_share(&mut self, order: OrderId, change: impl FnOnce(&mut Share)) {

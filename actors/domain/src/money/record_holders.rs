@@ -1,4 +1,5 @@
-//! `RecordHolders`: records who holds the accounts into which buyers pay, and posts what follows for earlier money.
+//! `RecordHolders`: records whether the platform or an organiser owns each account into which buyers pay, and corrects
+//! the ledger for earlier payments.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ impl Sale {
         for new in holdings {
             check_texts([&new.iban, &new.organiser])?;
             if holders.is_new(new) {
-                let is_first = holders.find(new.provider, &new.iban, false, u64::MAX).is_none();
+                let is_first = holders.terms(new.provider, &new.iban, u64::MAX).is_none();
                 let from_ms = if is_first || new.is_override {
                     0
                 } else if new.from_ms == 0 {
@@ -37,7 +38,7 @@ impl Sale {
         if holders != *self.extensions.holders {
             self.checks_passed = true;
             if self.extensions.holders.records.is_empty() {
-                holders.closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
+                holders.closed_ms = self.closed_until_ms();
             }
             self.extensions.holders = Arc::new(holders);
             self.reconcile_holders();
@@ -49,7 +50,7 @@ impl Sale {
     pub fn accounts_without_holder(&self) -> Vec<ShortString> {
         let holders = &self.extensions.holders;
         let mut names = self.ledger().providers();
-        names.retain(|it| holders.find(*it, "", false, u64::MAX).is_none());
+        names.retain(|it| holders.terms(*it, "", u64::MAX).is_none());
         names
     }
 
@@ -68,11 +69,11 @@ impl Sale {
         last.map(|it| it.at_ms)
     }
 
-    /// Forgets the holders of practice money, except those that an operator has named. The ledger must be new.
+    /// Forgets the holders of test mode, except those that an operator has named. The ledger must be new.
     pub(crate) fn reset_holders(&mut self) {
         let holders = Arc::make_mut(&mut self.extensions.holders);
         holders.records.retain(|it| it.is_override);
-        (holders.closed_ms, holders.untaxed_until_ms) = (0, None);
+        (holders.closed_ms, holders.tax_paid_out_from_ms) = (0, None);
         self.derive_all();
     }
 

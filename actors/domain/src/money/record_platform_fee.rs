@@ -1,5 +1,6 @@
-//! `RecordPlatformFee`: records the fee that a provider has passed to the platform for a charge. It replaces the fee
-//! that follows from the account's terms, and the ledger gets the difference.
+//! `RecordPlatformFee`: records the fee that a payment provider, such as Stripe Connect, actually passed to the
+//! platform for a charge. Until then the ledger has a fee computed from the account's rate, so the difference is
+//! posted.
 
 use onsale_core::ids::OrderId;
 use onsale_core::orders::ChargeName;

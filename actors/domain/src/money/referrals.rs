@@ -1,5 +1,5 @@
-//! Keeps the referral code of a hold until the hold becomes an order, and the commission of that order after its link
-//! has ended. `report` adds up what each code has sold.
+//! Referral links: keeps a hold's code until the hold becomes an order, and that order's commission even after the link
+//! is removed from the policy. `report` adds up what each code has sold.
 
 mod attach_referral;
 pub mod report;
@@ -41,7 +41,8 @@ stored!(HoldReferrals: codes orders claims count sweep_from);
 
 impl HoldReferrals {
     pub(crate) fn get(&self, hold: HoldId) -> Option<&Referral> {
-        self.codes.get(self.claims.get(hold)?.0 as usize)
+        let (index, _) = self.claims.get(hold)?;
+        self.codes.get(index as usize)
     }
 
     pub(crate) fn of_order(&self, order: OrderId) -> Option<&Referral> {
@@ -142,12 +143,12 @@ impl Sale {
         })
     }
 
-    /// It must come before the order's shares are drafted.
+    /// Call it before the order's shares are drafted.
     pub(crate) fn keep_link_terms(&mut self, order: OrderId, terms: &Referral) {
         Arc::make_mut(self.extensions.referrals.get_or_insert_default()).set_order(order, terms);
     }
 
-    /// Gives a new order the code of its hold. It must come before the order's shares are drafted.
+    /// Gives a new order the code of its hold. Call it before the order's shares are drafted.
     #[inline]
     pub(crate) fn adopt_referral(&mut self, order: OrderId) {
         if let Some(referrals) = &mut self.extensions.referrals

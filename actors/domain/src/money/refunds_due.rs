@@ -1,7 +1,7 @@
-//! Tells borrowers whether the refunds that they asked for have been paid, which only the payment's event sees.
+//! When an order was paid through another event (see `orders::purchase`), only that event sees whether its refunds have
+//! been paid out. It reports the amount still due to the order's event.
 //!
-//! Where it is unknown whom an unpaid refund is for, all that a share has given back counts as due, up to what its source
-//! still owes.
+//! If an unpaid refund's payee is unknown, all refunds of a share count as due, up to what its source still owes.
 
 use onsale_core::ids::OrderId;
 use onsale_core::price::sum;
@@ -14,7 +14,7 @@ use crate::sale::after_sale::FundSource;
 impl Sale {
     /// Returns what another event has yet to pay out for an order's refunds.
     pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
-        let returned = self.after_sale_record(order).map_or(0, |it| it.returned);
+        let returned = self.refunded_total(order);
         if returned == 0 || self.purchase_id(order).is_none() {
             return 0;
         }
@@ -22,7 +22,6 @@ impl Sale {
         sum(shares.filter(|it| it.order == first).map(|it| it.refund_due)).min(returned)
     }
 
-    /// Counts the shares with a refund that another event has yet to pay out.
     pub fn refunds_due_elsewhere(&self) -> u32 {
         let shares = self.extensions.purchases.shares.values();
         shares.filter(|it| it.refund_due > 0).count() as u32
@@ -39,7 +38,7 @@ impl Sale {
     pub(crate) fn send_refund_due(&mut self, loan: Loan) {
         let owed = match loan.source {
             FundSource::Payment { order } => {
-                self.payment(order).map(|it| sum(it.charges.iter().map(|it| loan.owed_by(it))))
+                self.payment(order).map(|it| sum(it.charges.iter().map(|charge| loan.owed_by(charge))))
             }
             source => self.borrowed(source).map(|it| it.refund_due),
         };

@@ -4,7 +4,7 @@
 //! partner collected, which its account mixes with its commission. From log level 3 on, a later command never changes
 //! the lines of an earlier time.
 //!
-//! A *reversal* records one refund, exchange or chargeback.
+//! A *reversal* is one refund, exchange or chargeback.
 
 use core::ops::{Range, RangeInclusive};
 
@@ -90,10 +90,9 @@ impl Sale {
         }
     }
 
-    /// Returns the total discount on an order's current tickets.
     pub(crate) fn discount(&self, order: OrderId) -> i64 {
         let price = self.orders.price_of(order);
-        price.map_or(0, |price| sum(price.discounts.iter().map(|off| off.amount)))
+        price.map_or(0, |price| sum(price.discounts.iter().map(|it| it.amount)))
     }
 
     /// Reports an order's tickets and discounts at the time of its sale, and each returned ticket at its return.
@@ -153,8 +152,7 @@ pub(crate) fn read_posting(posting: &Posting, mut add: impl FnMut(Currency, Reve
     for leg in posting.legs.iter() {
         let (debit, credit) = (leg.amount, leg.amount.wrapping_neg());
         // A leg either gives a party its share (tax, organiser, fees), or records where the buyer's money is. The
-        // latter legs add up to what the buyer paid or got back, and the posting's cause decides which of the two it
-        // is.
+        // latter add up to a sale or a refund, depending on the posting's cause.
         let buyer_item = match posting.cause {
             Cause::Opening => return,
             Cause::Transfer => None,

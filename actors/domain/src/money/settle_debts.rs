@@ -21,23 +21,21 @@ use crate::sale::after_sale::AfterSaleRecord;
 impl Sale {
     /// Returns the open debts: those to buyers by order ID, resale profits, then vouchers in the order of their sale.
     pub fn debts(&self) -> impl Iterator<Item = Debt> {
-        let refunds = self.after_sale.unpaid.iter().map(|&order| Debt {
-            creditor: Creditor::Buyer { order },
-            amount: self.debt(Creditor::Buyer { order }),
-            partner: self.orders.get(order).map(|it| it.partner),
-            order: Some(order),
+        let debt_to = move |creditor: Creditor| Debt {
+            creditor,
+            amount: self.debt(creditor),
+            partner: None,
+            order: creditor.order(),
             reference: String::new(),
-        });
+        };
         let after_sale = &self.after_sale;
+        let refunds = after_sale.unpaid.iter().map(move |&order| Debt {
+            partner: self.orders.get(order).map(|it| it.partner),
+            ..debt_to(Creditor::Buyer { order })
+        });
         let records = (self.profit_owed() > 0).then(|| after_sale.records.entries());
         let resellers = records.into_iter().flatten().filter(|(_, it)| it.profit > 0);
-        let profits = resellers.map(|(id, _)| OrderId(id)).map(|order| Debt {
-            creditor: Creditor::Reseller { order },
-            amount: self.debt(Creditor::Reseller { order }),
-            partner: None,
-            order: Some(order),
-            reference: String::new(),
-        });
+        let profits = resellers.map(move |(id, _)| debt_to(Creditor::Reseller { order: OrderId(id) }));
         let balances = self.owes_vouchers().then(|| after_sale.vouchers.entries());
         let unspent = balances.into_iter().flatten().filter(|(key, it)| **it > 0 && !self.is_voucher_frozen(*key));
         let vouchers = unspent.map(|(key, &amount)| {
@@ -107,7 +105,6 @@ impl Sale {
 
     pub(crate) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> CommandResult {
         check_len(debts.len(), DEBTS_MAX)?;
-        // Validate all payments first, and compute what each creditor is still owed afterwards.
         let mut left = BTreeMap::new();
         for &(creditor, amount) in debts {
             let owed = left.entry(creditor).or_insert_with(|| self.debt(creditor));

@@ -71,9 +71,9 @@ impl Sale {
         };
         self.checks_passed = true;
         let entry = TillEntry { at_ms: self.now_ms, order, purpose, amount, tender: tender.clone() };
-        self.change_after_sale_record(order, |after_sale| {
-            after_sale.till.reserve_exact(1);
-            after_sale.till.push(entry);
+        self.change_after_sale_record(order, |record| {
+            record.till.reserve_exact(1);
+            record.till.push(entry);
         });
         // The ledger has booked the amount to the order's partner. If another counter handled the money, transfer the
         // amount to that counter's account.
@@ -81,19 +81,18 @@ impl Sale {
             self.draft(Account::Partner { partner: tender.seller }, amount);
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
-            self.change_after_sale_record(order, |after_sale| {
-                let taken = after_sale.taken_elsewhere.saturating_add(amount.max(0));
-                let direct = after_sale.funds.iter().filter(|it| it.source == FundSource::Partner);
+            self.change_after_sale_record(order, |record| {
+                let taken = record.taken_elsewhere.saturating_add(amount.max(0));
+                let direct = record.funds.iter().filter(|it| it.source == FundSource::Partner);
                 // Record the amount only if other counters collected all of the order's direct payments. If the partner
                 // collected a part itself, it pays the refunds that it requests, and no other counter owes them.
                 if sum(direct.map(|fund| fund.amount)) <= taken {
-                    after_sale.taken_elsewhere = taken;
+                    record.taken_elsewhere = taken;
                 }
             });
         }
     }
 
-    /// Returns the amount that a counter other than the order's partner collected for it.
     pub(crate) fn collected_by_other_counters(&self, order: OrderId) -> i64 {
         self.after_sale_record(order).map_or(0, |record| record.taken_elsewhere)
     }

@@ -1,7 +1,7 @@
 //! Invoices that were requested before `Feature::StoredInvoices`. They are reconstructed from the outbox.
 //!
-//! A *log level* is a version of the replicated log's rules. At level 2, an outbox entry with a new invoice address
-//! (`Addressed`) stood for an invoice, and a later return (`Returned`) for a credit note.
+//! At log level 2, an entry with a new invoice address (`Addressed`) stood for an invoice, and a later `Returned` for a
+//! credit note.
 
 use onsale_core::ids::OrderId;
 use onsale_core::price::prorate;

@@ -69,7 +69,7 @@ impl Sale {
     fn sole_source(&self, order: OrderId, amount: i64) -> Option<FundSource> {
         let record = self.after_sale_record(order)?;
         if let Some(payment) = self.payment(order) {
-            // The heirs are the orders that this one was exchanged for.
+            // `funded_orders` are those that this one was exchanged for.
             let is_sole = record.funded_orders.is_empty() && !payment.spans_events();
             return (is_sole && payment.refundable() == amount).then_some(FundSource::Payment { order });
         }

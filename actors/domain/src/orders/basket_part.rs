@@ -1,4 +1,5 @@
-//! The record that an order is part of a basket. `packages::baskets` sells baskets.
+//! The record that an order is part of a *basket*: holds in several events that are bought with one payment, under one
+//! order ID. `packages::baskets` sells baskets.
 
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ use crate::command::Work;
 use crate::protocol::{Status, Transaction};
 use crate::sale::Sale;
 
+/// A part whose hold has expired, but which a late bank transfer can still buy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LatePart {
     pub(crate) basket: Arc<Basket>,
@@ -24,7 +26,7 @@ pub(crate) struct LatePart {
     pub(crate) price: Arc<Price>,
     /// The gift card that pays a part of the price, with its amount.
     pub(crate) gift_card: Option<(u128, i64)>,
-    /// No statement counts after this time.
+    /// A bank statement that arrives after this time is too late.
     pub(crate) until_ms: u64,
 }
 
@@ -54,6 +56,7 @@ pub struct BasketPart {
     pub total: i64,
 }
 
+/// An event's record of a basket, with its own part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
     pub(crate) basket: Arc<Basket>,
@@ -99,7 +102,7 @@ impl Sale {
 
     pub(crate) fn baskets_pinning(&self, hold: HoldId) -> impl Iterator<Item = &Arc<Basket>> {
         let prepared = self.has_no_deadline(hold).then(|| self.prepared_baskets());
-        prepared.into_iter().flatten().filter(move |it| it.0 == hold).map(|(_, basket)| basket)
+        prepared.into_iter().flatten().filter(move |(pinned, _)| *pinned == hold).map(|(_, basket)| basket)
     }
 
     pub(crate) fn has_no_deadline(&self, hold: HoldId) -> bool {
@@ -112,11 +115,9 @@ impl Sale {
     }
 
     pub(crate) fn open_baskets(&self) -> impl Iterator<Item = (&Transaction, &Arc<Basket>)> {
-        self.protocol().open.values().filter_map(|it| {
-            let Work::Basket(work) = &it.plan.work else {
-                return None;
-            };
-            Some((it, &work.basket))
+        self.protocol().open.values().filter_map(|transaction| match &transaction.plan.work {
+            Work::Basket(work) => Some((transaction, &work.basket)),
+            _ => None,
         })
     }
 

@@ -28,7 +28,7 @@ impl CheckoutTerms {
     /// Adds the orders that have no terms yet.
     fn add(&mut self, terms: &Arc<Policy>, orders: impl Iterator<Item = OrderId>) {
         let orders = BTreeSet::from_iter(orders.filter(|order| self.get(*order).is_none()));
-        if let Some((_, known)) = self.replaced.iter_mut().find(|it| it.0 == *terms) {
+        if let Some((_, known)) = self.replaced.iter_mut().find(|(policy, _)| *policy == *terms) {
             known.extend(orders);
         } else if !orders.is_empty() {
             self.replaced.push((Arc::clone(terms), orders));

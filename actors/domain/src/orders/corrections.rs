@@ -1,4 +1,5 @@
-//! What an event records about wrong email addresses. It contains no personal data, and outlives an erasure.
+//! What an event records about changed, disowned and unverified email addresses of orders. It contains no personal
+//! data, and outlives an erasure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ pub struct Corrections {
     pub unpaid: BTreeMap<OrderId, u32>,
     /// The orders that the owner of their address has reported as somebody else's.
     pub disowned: BTreeSet<OrderId>,
-    /// The purchases that count against a limit under an address that was only typed.
+    /// The purchases that count against a limit under an unverified address.
     pub unverified: BTreeSet<OrderId>,
 }
 
@@ -43,7 +44,7 @@ impl Sale {
             || self.awaited_basket_parts().any(|(it, _)| it == order)
     }
 
-    /// Moves the count of a new order's address changes to its case.
+    /// Moves the count of a new order's address changes to its after-sale record.
     pub(crate) fn carry_email_changes(&mut self, order: OrderId) {
         if self.extensions.corrections.unpaid.contains_key(&order) {
             let count = self.email_changes(order);

@@ -1,5 +1,4 @@
-//! Reads and changes the record of the money that funds an order, with its reversals, and the charge and disputes
-//! behind it.
+//! Reads and changes the record of an order's money: its funds, its reversals (refunds), and the charges behind them.
 
 use onsale_core::ids::OrderId;
 use onsale_core::orders::{Charge, Payment};

@@ -30,7 +30,6 @@ pub enum GroupStage {
 pub struct Group {
     /// The deadline of the order that founded it.
     pub until_ms: u64,
-    /// The number of buyers that it needs.
     pub buyers: u16,
     pub orders: Vec<OrderId>,
     pub stage: GroupStage,
@@ -41,12 +40,11 @@ stored!(GroupStage: 1 Waiting, 2 Complete, 3 LetGo);
 stored!(Group: until_ms buyers orders stage);
 
 impl Sale {
-    /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record.
+    /// Returns `None` unless the order has a group ticket.
     pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
         self.after_sale_record(order)?.group_membership.as_deref()
     }
 
-    /// Refuses an order that waits for its group.
     pub(crate) fn check_not_awaiting_group(&self, order: OrderId) -> Result<(), Rejection> {
         match self.group_membership(order).map(|it| it.stage) {
             Some(GroupStage::Waiting) => Err(Rejection::GroupOpen),

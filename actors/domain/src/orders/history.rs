@@ -13,7 +13,7 @@ use crate::sale::after_sale::ReversalReason;
 pub struct OrderHistory {
     /// Counted from 1.
     pub number: u32,
-    /// `None` while the order has tickets, or if it ended under an older log format that did not record the cause.
+    /// `None` while the order has tickets, or if it ended at a log level that did not record the cause.
     pub ending: Option<OrderEnding>,
     /// The new orders of its exchanges.
     pub successors: Vec<OrderId>,

@@ -1,7 +1,6 @@
-//! The outbox: notifications to deliver, and the delivery position of each destination.
+//! The outbox: notifications to deliver, and each destination's *position*, which is its progress through them.
 //!
-//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
-//! outbox. A ticket's *place* is its index in its order. A *log level* is a version of the replicated log's rules.
+//! A ticket's *place* is its index in its order.
 
 mod add_buyer_email;
 mod record_attempts;
@@ -48,26 +47,27 @@ impl OutboxEntry {
     }
 }
 
-/// The stored form of an `OutboxEntry`.
+const STABLE_ID_FLAG: u8 = 0x80;
+
 struct StoredEntry {
     at_ms: u64,
     subject: u32,
     topic: OutboxTopic,
-    /// `delivered`, with `has_stable_id` as the highest bit.
+    /// `delivered`, with `STABLE_ID_FLAG`.
     flags: u8,
 }
 
 impl From<OutboxEntry> for StoredEntry {
     fn from(entry: OutboxEntry) -> StoredEntry {
         let OutboxEntry { at_ms, subject, topic, delivered, has_stable_id } = entry;
-        let flags = delivered | u8::from(has_stable_id) << 7;
+        let flags = delivered | if has_stable_id { STABLE_ID_FLAG } else { 0 };
         StoredEntry { at_ms, subject, topic, flags }
     }
 }
 
 impl From<StoredEntry> for OutboxEntry {
     fn from(StoredEntry { at_ms, subject, topic, flags }: StoredEntry) -> OutboxEntry {
-        let (delivered, has_stable_id) = (flags & OutboxEntry::CHANNELS, flags >> 7 == 1);
+        let (delivered, has_stable_id) = (flags & OutboxEntry::CHANNELS, flags & STABLE_ID_FLAG != 0);
         OutboxEntry { at_ms, subject, topic, delivered, has_stable_id }
     }
 }
@@ -187,7 +187,6 @@ pub enum SlowPaymentStage {
     Lapsed,
     /// The debit failed, and the hold can be paid in another way.
     Failed,
-    /// The event was cancelled.
     Cancelled,
 }
 
@@ -219,12 +218,12 @@ pub enum Anomaly {
     SharedAddress { orders: u32 },
 }
 
-// `stored!` defines a type's binary encoding, with later fields behind the marker `added N`. An entry begins with a
-// timestamp, which is far too small to be mistaken for that marker.
+// An entry begins with a timestamp, which is far too small to be mistaken for the marker of the `added` fields.
 stored!(StoredEntry: at_ms subject topic; added 61: flags);
 stored_as! {
     OutboxEntry: |entry| StoredEntry::from(*entry), Some(<StoredEntry as Into<OutboxEntry>>::into(entry));
 }
+// The topics under `write` have no tag of their own, and are stored as impossible values of other topics.
 stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 CodeChanged { place cause },
     4 Returned { amount credit }, 5 PaymentChanged, 6 EventMoved,
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
@@ -315,7 +314,6 @@ impl Sale {
         self.after_sale.notify(self.level, self.now_ms, number, topic);
     }
 
-    /// Confirms a place on the waiting list.
     pub(crate) fn notify_waitlisted(&mut self, number: u32) {
         match self.vault.visitor(number).map(|contact| contact.origin) {
             Some(Origin::Visitor { is_waitlisted: true, .. }) => {

@@ -27,7 +27,7 @@ pub(crate) struct Party {
     pub(crate) holds: Vec<HoldId>,
 }
 
-/// A party's key is the order with which it began.
+/// All parties, and the party of each order and hold. A party's key is the order with which it began.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddOnLinks {
     pub(crate) parties: BTreeMap<OrderId, Party>,

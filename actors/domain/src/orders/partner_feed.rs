@@ -1,4 +1,7 @@
-//! Records and reads an event's part of a partner's feed. The feed only points to orders, reversals and scans.
+//! Records and reads an event's part of a partner's *feed*: the stream of new and changed orders, refunds and scans.
+//!
+//! The feed stores only references. Each is a tagged word with an order's number, followed by `FeedTag::Argument`
+//! words.
 
 use onsale_core::check_in::Scan;
 use onsale_core::features::Feature;
@@ -26,7 +29,7 @@ pub enum OrderUpdate<'a> {
     ScanUndone { place: u16, id: u64, gate: &'a str },
 }
 
-/// Finds a scan among its ticket's. An index would not, because offline scans are inserted by time.
+/// Returns 28 bits that identify a scan among its ticket's. An index would shift when an offline scan is inserted.
 fn scan_hash(id: u64, gate: &str) -> u32 {
     (xxh3_64_with_seed(gate.as_bytes(), id) >> 36) as u32
 }
@@ -68,7 +71,7 @@ impl Sale {
     fn feed_update_at(&self, partner: PartnerId, at: u32) -> Option<Update<'_>> {
         let feed = self.orders.feed();
         let (tag, number) = feed.word(at)?;
-        let argument = |offset| Some(feed.word(at.checked_add(offset)?)?.1);
+        let argument = |offset| feed.word(at.checked_add(offset)?).map(|(_, value)| value);
         let ticket = || {
             let place = u16::try_from(argument(1)?).ok()?;
             let record = self.ticket_record(TicketNumber { order: number, place })?;
@@ -96,7 +99,7 @@ impl Sale {
             }
             FeedTag::ScanUndone => {
                 let (place, record, hash) = ticket()?;
-                let (id, gate) = record.undone.iter().find(|it| scan_hash(it.0, &it.1) == hash)?;
+                let (id, gate) = record.undone.iter().find(|(id, gate)| scan_hash(*id, gate) == hash)?;
                 OrderUpdate::ScanUndone { place, id: *id, gate }
             }
         };

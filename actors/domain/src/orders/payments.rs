@@ -12,7 +12,7 @@ use crate::sale::Sale;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PaymentTask {
     /// Polls a payment's status. If `is_over`, the payment is no longer awaited and should be closed.
-    Ask { order: OrderId, provider: ShortString, is_over: bool },
+    Poll { order: OrderId, provider: ShortString, is_over: bool },
     Refund {
         order: OrderId,
         provider: ShortString,
@@ -31,12 +31,13 @@ pub enum PaymentTask {
 /// The kind of a `PaymentTask`. Together with the order, it identifies the task for retries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Step {
-    /// Polls a payment.
-    Ask,
+    Poll,
     /// Closes a payment that is no longer awaited.
     Close,
     /// Each partial refund is a distinct step, so it need not wait for the previous one's retry delay.
-    Refund { parts: usize },
+    Refund {
+        parts: usize,
+    },
 }
 
 /// The number of payments in each unsettled state.
@@ -52,21 +53,21 @@ pub struct PaymentCounts {
 impl PaymentTask {
     pub fn order(&self) -> OrderId {
         match self {
-            PaymentTask::Ask { order, .. } | PaymentTask::Refund { order, .. } => *order,
+            PaymentTask::Poll { order, .. } | PaymentTask::Refund { order, .. } => *order,
         }
     }
 
     pub fn step(&self) -> Step {
         match self {
-            PaymentTask::Ask { is_over: false, .. } => Step::Ask,
-            PaymentTask::Ask { is_over: true, .. } => Step::Close,
+            PaymentTask::Poll { is_over: false, .. } => Step::Poll,
+            PaymentTask::Poll { is_over: true, .. } => Step::Close,
             PaymentTask::Refund { parts, .. } => Step::Refund { parts: *parts },
         }
     }
 
     pub fn provider(&self) -> &ShortString {
         match self {
-            PaymentTask::Ask { provider, .. } | PaymentTask::Refund { provider, .. } => provider,
+            PaymentTask::Poll { provider, .. } | PaymentTask::Refund { provider, .. } => provider,
         }
     }
 }
@@ -92,7 +93,6 @@ impl Sale {
         self.orders.payments().map_or(0, |it| it.table().slot_count())
     }
 
-    /// Adds a changed order to the order feed.
     pub(crate) fn mark_order_changed(&mut self, order: OrderId) {
         // At earlier log levels, snapshots did not include the feed.
         if self.has(Feature::OrderFeed) {
@@ -100,9 +100,9 @@ impl Sale {
         }
     }
 
-    /// Returns up to `limit` orders that were placed or changed after the cursor `mark`. Cursors never expire.
-    pub fn orders_after(&self, mark: OrderCursor, limit: usize) -> OrderUpdates {
-        self.orders.orders_after(mark, limit)
+    /// Returns up to `limit` orders that were placed or changed after the cursor. Cursors never expire.
+    pub fn orders_after(&self, cursor: OrderCursor, limit: usize) -> OrderUpdates {
+        self.orders.orders_after(cursor, limit)
     }
 
     /// Returns the tasks that are due: closing payments that are no longer awaited, polling those with no activity
@@ -123,7 +123,7 @@ impl Sale {
             .filter(|payment| payment.transfer().is_none())
             .filter(|payment| payment.stage != Stage::Awaiting || payment.asked_at_ms < before_ms);
         let polls = stale
-            .map(|payment| PaymentTask::Ask {
+            .map(|payment| PaymentTask::Poll {
                 order: payment.order,
                 provider: payment.provider,
                 is_over: !payment.is_awaited_at(before_ms),
@@ -173,11 +173,6 @@ impl Sale {
             let is_only_open = |payment: &&Payment| !payment.is_unmatched() && !payment.is_owing();
             unmatched.chain(owing).chain(payments.open().filter(is_only_open))
         })
-    }
-
-    /// Returns whether payments agree with the holds and orders that they refer to.
-    pub(crate) fn payments_are_consistent(&self) -> bool {
-        self.orders.payments_are_valid()
     }
 
     /// Counts the orders with a pending refund that does not need staff attention.

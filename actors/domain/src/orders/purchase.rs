@@ -1,9 +1,9 @@
-//! Keeps a purchase whole when its orders are in several events, through a basket or an exchange for another date.
+//! Tracks the money of a purchase whose orders are in several events, after a basket or an exchange between events.
 //!
 //! Money stays in the event that took it. That event records a `loan`, and the order in the other event holds a `share`
 //! with the same ID. A refund lowers the share, and the lender then repays the source. Disputes and refunds at the
 //! provider travel the other way. A share can be lent again, so each message concerns only two neighbours. Amounts only
-//! fall and statuses only advance, so all messages can be restated.
+//! fall and statuses only advance, so any message can safely be sent again.
 //!
 //! The money passes through `Account::Clearing`, which sums to zero across events while nothing is under way. A
 //! purchase that stays in one event has no record here.
@@ -22,10 +22,9 @@ use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
 
-/// What discrepancies call a loan.
+/// The name of a loan in reports of discrepancies.
 pub const SUBJECT: &str = "shared payment";
 
-/// Identifies a loan and its share.
 pub type ShareId = OrderId;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -93,7 +92,7 @@ pub struct Share {
     pub status: SourceStatus,
 }
 
-/// What a lender tells its borrower about the source.
+/// What a lender reports to its borrower about the source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claim {
     pub status: SourceStatus,
@@ -120,7 +119,6 @@ pub enum SourceStatus {
     Won,
     /// All of the money has gone back to the buyer.
     Refunded,
-    /// A dispute was lost.
     Lost,
 }
 
@@ -173,7 +171,7 @@ impl Purchases {
     }
 }
 
-/// Those of gift cards are in their entries.
+/// The sources of money that are suspended. Gift cards record this in their own entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Suspensions {
     pub(crate) transfers: BTreeMap<OrderId, OpenDebits>,
@@ -184,7 +182,7 @@ pub struct Suspensions {
 /// The debits for one order that wait for a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OpenDebits {
-    /// Whose book has them.
+    /// The organiser whose bank bookings list them.
     pub(crate) organiser: SaleId,
     pub(crate) debits: Vec<Money>,
     pub(crate) is_reversal: bool,

@@ -1,4 +1,7 @@
-//! The record that an order is part of a season ticket. `packages::seasons` sells season tickets.
+//! The record that an order is part of a season ticket, which has one order in each of its events.
+//!
+//! The first event coordinates the purchase and each cancellation as a *round* of two-phase commit, during which the
+//! parts are *pinned* (prepared). `packages::seasons` runs the rounds.
 
 use onsale_core::ids::{HoldId, PartnerId, SaleId};
 use onsale_core::payment_reference::PaymentReference;
@@ -51,8 +54,7 @@ impl Season {
         self.share.filter(|share| share.left < share.reported)
     }
 
-    /// Returns whether the first event may cancel the season ticket without first *pinning* (preparing) the other
-    /// events' orders, as a round of two-phase commit normally does.
+    /// Returns whether the first event may cancel the season ticket without first pinning the other parts.
     pub(crate) fn is_revocable(&self) -> bool {
         self.share.is_some() && self.standing != SeasonStatus::Unsold && self.is_idle()
     }
@@ -138,7 +140,6 @@ impl Share {
     }
 }
 
-/// The number of the purchase round.
 pub const PURCHASE_ROUND: u32 = 0;
 
 /// One event's record of a season ticket.
@@ -194,8 +195,7 @@ pub enum Stage {
     Settled,
 }
 
-// `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original
-// encoding starts with an event ID, which is far too small to be mistaken for such a marker.
+// The encoding starts with an event ID, which is far too small to be mistaken for the marker of `dispute`.
 stored!(Season: terms others [492: 1 is_return, 2 final_refunds, 3 lost_parts] standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);

@@ -3,9 +3,7 @@
 //! Records are never removed, because the record of an aborted purchase is needed to reject a late `PinSeason`. Their
 //! order is therefore the same on every replica and after a restore.
 //!
-//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
-//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
-//! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
+//! The first event of a season ticket coordinates each *round* of two-phase commit; see `season_part`.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -42,12 +40,6 @@ impl Seasons {
 
     pub(crate) fn is_idle(&self) -> bool {
         self.with_step.is_empty() && self.awaiting_coordinator.is_empty()
-    }
-
-    /// Returns the orders in `with_step`, starting after `last` and wrapping around.
-    pub(crate) fn with_step_after(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        let later = self.with_step.range((Excluded(last), Unbounded));
-        later.chain(self.with_step.range(..=last)).copied()
     }
 
     pub(crate) fn put(&mut self, order: OrderId, season: Season) {
@@ -143,7 +135,10 @@ impl Sale {
 
     /// Returns the orders with a step to run, starting after `last` and wrapping around.
     pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        self.seasons.iter().flat_map(move |it| it.with_step_after(last))
+        self.seasons.iter().flat_map(move |seasons| {
+            let later = seasons.with_step.range((Excluded(last), Unbounded));
+            later.chain(seasons.with_step.range(..=last)).copied()
+        })
     }
 
     pub fn season(&self, order: OrderId) -> Option<&Season> {

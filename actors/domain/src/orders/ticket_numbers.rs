@@ -1,6 +1,8 @@
-//! Decides the last three letters of the number that people type for a ticket. `onsale_tickets` spells them.
+//! Computes the *ending* of a ticket number: the last three letters of what staff type in when a code cannot be
+//! scanned. `onsale_tickets` spells it. A ticket's *generation* rises with each new code, which also changes the
+//! ending.
 //!
-//! They are *keyed*: they follow from the event's ticket secret, so no code or number reveals another. Earlier releases
+//! A *keyed* ending is derived from the event's ticket secret, so no code or number reveals another. Earlier releases
 //! used a *public* formula of the ticket's ID. A ticket keeps such a number until it gets a new code.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,7 +74,7 @@ impl Sale {
             let key = hash_key([&b"ticket numbers"[..], &secret, &(order, ticket).to_bytes()].concat());
             Permutation::new(Key(key as u64, (key >> 64) as u64), NUMBER_ENDINGS.into())
         });
-        let public = match permutation {
+        let public_count = match permutation {
             Some(_) => first_keyed,
             None => u32::from(self.number_generation(ticket)).saturating_add(1),
         };
@@ -80,7 +82,7 @@ impl Sale {
             let value = move |it: u32| permutation.place(it.checked_rem(NUMBER_ENDINGS.into()).unwrap_or(0)) as u16;
             (first_keyed..=generation).rev().map(move |it| NumberEnding::Keyed { value: value(it) })
         });
-        let public = (0..public).rev().map(|it| NumberEnding::Public { generation: it as u16 });
+        let public = (0..public_count).rev().map(|it| NumberEnding::Public { generation: it as u16 });
         keyed.chain(public).take(NUMBER_ENDINGS.into())
     }
 

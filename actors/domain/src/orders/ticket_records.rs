@@ -37,11 +37,11 @@ pub struct Offer {
     /// Excludes tax if the price list adds tax on top.
     pub price: i64,
     /// The order that last began to pay for it.
-    pub taker: Option<OrderId>,
+    pub buying_order: Option<OrderId>,
 }
 
 stored!(TicketRecord: holder medium is_given reissued_ms offer scans; added 15: recipient barcode undone);
-stored!(Offer: price taker);
+stored!(Offer: price buying_order);
 
 /// A key of the secondary index over ticket records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +82,8 @@ impl TicketRecord {
 
     /// Permanently removes the scan with this ID and gate.
     pub fn undo(&mut self, scan: (u64, String)) {
-        self.scans.retain(|it| it.id != scan.0 || it.gate != scan.1);
+        let (id, gate) = &scan;
+        self.scans.retain(|it| it.id != *id || it.gate != *gate);
         if !self.undone.contains(&scan) {
             self.undone.push(scan);
         }

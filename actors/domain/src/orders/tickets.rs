@@ -1,6 +1,6 @@
 //! Derives tickets from orders, and checks whether they are valid for entry.
 //!
-//! Tickets are not stored. A paid order has one for each of its priced places, called *heads* (see
+//! Tickets are not stored. A paid order has one for each of its *primary* places, which carry the prices (see
 //! `onsale_core::seating::tickets`). A ticket's *generation* increases when its code is reissued.
 
 use onsale_core::bugs::{Bug, planted};
@@ -33,7 +33,8 @@ impl Sale {
             .is_some_and(|record| self.after_sale.policy_at(record.sold.index()).is_rotating_only_for(record.partner))
     }
 
-    /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not ascend.
+    /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not
+    /// ascend.
     pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
         self.filter_tickets(id, |_| true)
     }
@@ -53,11 +54,11 @@ impl Sale {
         let numbers = (0..=u16::MAX)
             .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
             .filter(|place| removed.binary_search(place).is_err());
-        let heads = self.seating.primary_places(&sold.seats);
+        let primary = self.seating.primary_places(&sold.seats);
         let trip = self.seating.trip_of(&sold.seats);
         // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.
         // After the first of three is returned, the numbers 1 and 2 are at 0 and 1.
-        let all = numbers.zip(self.places_of(&heads).enumerate());
+        let all = numbers.zip(self.places_of(&primary).enumerate());
         let tickets = all.filter(|(number, _)| is_wanted(*number)).map(|(number, (at, place))| {
             let number = TicketNumber { order: record.sold.index(), place: number };
             Ticket {
@@ -102,7 +103,6 @@ impl Sale {
         self.after_sale.ticket_records.indexed_keys()
     }
 
-    /// Returns the tickets that are indexed under `key`, starting at `from`.
     pub fn tickets_indexed_under(&self, key: TicketIndexKey, from: TicketNumber) -> impl Iterator<Item = TicketNumber> {
         self.after_sale.ticket_records.indexed_under(key, from)
     }
@@ -194,10 +194,10 @@ impl Sale {
         self.ticket_record(ticket).is_some_and(|record| record.offer.is_some())
     }
 
-    /// Returns whether a buyer's order (the offer's `taker`) is paying for a ticket on offer.
+    /// Returns whether a buyer is paying for a ticket on offer.
     pub fn has_pending_resale(&self, ticket: TicketNumber, now_ms: u64) -> bool {
-        let taker = self.ticket_record(ticket).and_then(|record| self.payment(record.offer?.taker?));
-        taker.is_some_and(|payment| payment.is_awaited_at(now_ms))
+        let payment = self.ticket_record(ticket).and_then(|record| self.payment(record.offer?.buying_order?));
+        payment.is_some_and(|payment| payment.is_awaited_at(now_ms))
     }
 
     pub(crate) fn check_no_pending_resale(&self, ticket: TicketNumber) -> Result<(), Rejection> {
@@ -219,6 +219,7 @@ impl Sale {
         self.has_cancelled_sections && self.is_ticket_in(ticket, &self.cancelled())
     }
 
+    /// Returns a filter for the cancelled sections.
     pub(crate) fn cancelled(&self) -> impl Fn(u16) -> bool {
         |section| self.section_status(section) == SectionStatus::Cancelled
     }

@@ -39,7 +39,7 @@ const FIRST_LOCKOUT_MS: u64 = 60_000;
 pub struct Vault {
     header: VaultHeader,
     entries: ChunkedVec<Option<VaultEntry>>,
-    /// This and the following fields are indexes derived from `entries`.
+    /// This and the following fields are indexes derived from `entries`. Each `u32` in a set is an envelope number.
     tagged: BTreeSet<(Tag, u32)>,
     by_purpose: BTreeSet<(Purpose, u32)>,
     /// The number of orders for each address, if the policy counts them.
@@ -156,7 +156,10 @@ pub struct VaultState {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct VaultImage(VaultHeader, ChunkedVec<Option<VaultEntry>>);
+pub(crate) struct VaultImage {
+    header: VaultHeader,
+    entries: ChunkedVec<Option<VaultEntry>>,
+}
 
 stored!(VaultState: ledger kept);
 stored!(VaultHeader: terms erased expired erasures readings);
@@ -263,10 +266,7 @@ impl Vault {
 
     /// Returns the numbers of the envelopes that were stored for an order, paid or not.
     pub fn of_order(&self, order: OrderId) -> impl DoubleEndedIterator<Item = u32> {
-        [&self.checkouts, &self.by_order]
-            .into_iter()
-            .flat_map(move |index| index.range((order, 0)..=(order, u32::MAX)))
-            .map(|(_, number)| *number)
+        numbers_under(&self.checkouts, order).chain(numbers_under(&self.by_order, order))
     }
 
     /// Returns the tags of all envelopes, sorted.
@@ -296,7 +296,7 @@ impl Vault {
 
     /// Returns the envelopes of one purpose, oldest first.
     pub(crate) fn with_purpose(&self, purpose: Purpose) -> impl Iterator<Item = u32> {
-        self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX)).map(|(_, number)| *number)
+        numbers_under(&self.by_purpose, purpose)
     }
 
     /// Returns the envelopes whose retention has ended.
@@ -353,13 +353,12 @@ impl Vault {
         !self.answers.is_empty()
     }
 
-    pub(crate) fn latest_answers(&self, of: (OrderId, u16)) -> Option<u32> {
-        Some(self.answers.range((of, 0)..=(of, u32::MAX)).next_back()?.1)
+    pub(crate) fn latest_answers(&self, order: OrderId, position: u16) -> Option<u32> {
+        numbers_under(&self.answers, (order, position)).next_back()
     }
 
     pub(crate) fn booking_text(&self, id: u128) -> Option<&Arc<Envelope>> {
-        let mut found = self.bookings.range((id, 0)..=(id, u32::MAX));
-        self.envelope(found.next().map(|(_, number)| *number))
+        self.envelope(numbers_under(&self.bookings, id).next())
     }
 
     pub(crate) fn visitor(&self, visitor: u32) -> Option<&VaultEntry> {
@@ -415,7 +414,7 @@ impl Vault {
         let number = self.total_stored();
         if let Some(entry) = &entry {
             self.count_key(&entry.envelope, 1);
-            self.answers.extend(entry.answered().map(|of| (of, number)));
+            self.answers.extend(entry.answered().map(|key| (key, number)));
             let tags = entry.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((entry.origin.purpose(), number));
@@ -445,12 +444,18 @@ impl Vault {
         before.saturating_sub(self.live_count())
     }
 
+    pub(crate) fn erase_and_count(&mut self, numbers: &[u32]) {
+        let erased = self.erase(numbers);
+        let header = self.header_mut();
+        header.erased = header.erased.saturating_add(erased);
+    }
+
     /// Removes an envelope with its key and tags. This alone does not count as an erasure.
     pub(crate) fn remove(&mut self, number: u32) -> Option<VaultEntry> {
         let entry = self.entries.get_mut(number as usize)?.take()?;
         self.count_key(&entry.envelope, -1);
-        if let Some(of) = entry.answered() {
-            self.answers.remove(&(of, number));
+        if let Some(key) = entry.answered() {
+            self.answers.remove(&(key, number));
         }
         for tag in entry.envelope.tags.indexed() {
             self.tagged.remove(&(tag, number));
@@ -511,7 +516,7 @@ impl Vault {
     /// Returns `None` for a vault that was never used.
     pub(crate) fn image(&self) -> Option<Box<VaultImage>> {
         let is_used = self.total_stored() > 0 || self.header != VaultHeader::default();
-        is_used.then(|| Box::new(VaultImage(self.header.clone(), self.entries.clone())))
+        is_used.then(|| Box::new(VaultImage { header: self.header.clone(), entries: self.entries.clone() }))
     }
 
     /// Returns `None` if the state is invalid.
@@ -530,8 +535,13 @@ impl Vault {
     }
 }
 
+/// Returns the envelope numbers that an index has for a key, oldest first.
+fn numbers_under<K: Copy + Ord>(index: &BTreeSet<(K, u32)>, key: K) -> impl DoubleEndedIterator<Item = u32> {
+    index.range((key, 0)..=(key, u32::MAX)).map(|(_, number)| *number)
+}
+
 impl VaultImage {
     pub(crate) fn state(&self) -> VaultState {
-        VaultState { ledger: self.0.clone(), kept: self.1.iter().cloned().collect() }
+        VaultState { ledger: self.header.clone(), kept: self.entries.iter().cloned().collect() }
     }
 }

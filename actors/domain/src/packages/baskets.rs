@@ -22,7 +22,6 @@ pub use wait::BasketUpdate;
 use crate::orders::basket_part::{Basket, BasketPart, LatePart, Record};
 use crate::sale::Sale;
 
-/// The most events in one basket.
 pub const EVENTS_MAX: usize = 10;
 /// Each new record examines this many others, and removes those whose basket is over.
 const SWEPT_PER_RECORD: usize = 4;

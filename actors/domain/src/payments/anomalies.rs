@@ -24,8 +24,9 @@ impl Sale {
     /// Flags a payment that took too long, and resets the buyer's count of attempts.
     pub(crate) fn flag_late_payment(&mut self, payment: &Payment) {
         let after_ms = self.now_ms.saturating_sub(payment.asked_at_ms);
-        // A limit of 0 disables the check. Bank debits and transfers are exempt, because they are always slow.
-        if (1..after_ms).contains(&self.policy().watch.paying_max_ms) && !payment.was_processing() {
+        let max_ms = self.policy().watch.paying_max_ms;
+        // Bank debits and transfers are exempt, because they are always slow.
+        if max_ms > 0 && after_ms > max_ms && !payment.was_processing() {
             self.after_sale.flag_unusual(payment.order, self.now_ms, Anomaly::PaidSlowly { after_ms });
         }
         let person = self.seating.buyer(payment.partner, payment.buyer).person();

@@ -18,8 +18,6 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         self.checks_passed = true;
-        // A slow payment (a bank transfer or debit) also ends its wait. Contact details that are no longer needed are
-        // dropped.
         let was_processing = self.payment(order).is_some_and(Payment::is_processing);
         self.orders.payments_mut()?.close(order, provider);
         self.update_slow_payment_wait(order, was_processing, changes);

@@ -55,8 +55,7 @@ impl Sale {
         let old = self.contact(order).cloned().unwrap_or_default();
         if let Some(contact) = contact.filter(|contact| contact.fingerprint != old.fingerprint) {
             let (new, old) = (&contact.tags, &old.tags);
-            // Flag the order if too many others share a changed email or postal address, and collect the addresses that
-            // the vault must count for that check.
+            // Flag a changed email or postal address that too many orders share. The vault counts those in `counted`.
             let counted = [(new.mailbox, old.mailbox), (new.paper_to, old.paper_to)]
                 .into_iter()
                 .filter(|(new, old)| new != old && self.flag_shared_address(order, *new))
@@ -67,9 +66,7 @@ impl Sale {
             self.set_contact(order, envelope);
             // Counting the change invalidates the links that were sent to the old email address.
             if self.has(Feature::EmailChanges) && old_record.contact.is_some() && new.mail != old.mail {
-                self.change_after_sale_record(order, |record| {
-                    record.email_changes = record.email_changes.saturating_add(1)
-                });
+                self.change_after_sale_record(order, |it| it.email_changes = it.email_changes.saturating_add(1));
             }
         }
         success()

@@ -7,11 +7,12 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::Payment;
 
 use crate::command::service::{CommandResult, check_len, success};
+use crate::event::schedule::DAY_MS;
 use crate::orders::vault::ENVELOPES_PER_COMMAND_MAX;
 use crate::sale::Sale;
 
-/// The time to deliver the last message about a slow payment.
-pub(crate) const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
+/// How long a contact is kept for the last message about a slow payment.
+pub(crate) const LAST_MESSAGE_MS: u64 = 3 * DAY_MS;
 
 impl Sale {
     pub(crate) fn drop_checkouts(&mut self, orders: &[OrderId]) -> CommandResult {

@@ -4,8 +4,7 @@
 //! gets the same places if they are still available. Any other money is refunded, or left unmatched for staff to
 //! review.
 //!
-//! `is_open` says whether the provider may still collect more for this payment. `Cause::Stray` marks ledger postings of
-//! money that pays for no order. A *deal* is an exchange, a resale, a voucher payment or a season ticket.
+//! `is_open` says whether the provider may still collect more for this payment.
 
 use onsale_core::change::Change;
 use onsale_core::hold::Hold;

@@ -26,7 +26,7 @@ impl Sale {
         if !can_pay {
             return success();
         }
-        // The event's own voucher with this code comes first.
+        // The event's own voucher with this code takes precedence.
         if self.spendable(card) > 0 {
             self.release_gift_card(hold, None);
             return success();

@@ -41,7 +41,7 @@ impl Sale {
         (until_ms <= self.latest_wait_ms(starts_ms, now_ms)).then_some(terms)
     }
 
-    /// Returns the bank transfers in every state, in no particular order.
+    /// In every state, and in no particular order.
     pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
         self.all_payments().filter(|payment| payment.transfer().is_some())
     }
@@ -61,7 +61,6 @@ impl Sale {
         unpaid.map(|(_, _, record)| &record.envelope).chain(self.contact(order))
     }
 
-    /// Returns the payment that an `OutboxTopic::SlowPayment` is about.
     pub fn slow_payment_of(&self, entry: OutboxEntry) -> Option<&Payment> {
         let OutboxTopic::SlowPayment { order, .. } = entry.topic else {
             return None;
@@ -69,8 +68,7 @@ impl Sale {
         self.payment(OrderId(u128::from_be_bytes(order)))
     }
 
-    /// Returns the contact for a `SlowPayment` entry and its number in the vault of encrypted personal data, unless the
-    /// message is outdated.
+    /// Returns the vault number and the contact for a `SlowPayment` entry, unless the message is outdated.
     pub(crate) fn slow_payer(&self, entry: OutboxEntry) -> Option<(u32, &VaultEntry)> {
         let OutboxTopic::SlowPayment { order, stage } = entry.topic else {
             return None;
@@ -137,9 +135,8 @@ impl Sale {
         if !provider.is(Payment::BANK_TRANSFER) {
             // A hold that is already past its normal lifetime gets no further wait. Otherwise repeated failed debits
             // could hold the seats indefinitely.
-            let until_ms = end(self.policy().slow_payment_ms);
             let may_wait = !self.seating.is_overlong(hold) || self.is_waitlist_hold(hold);
-            let until_ms = until_ms.filter(|_| may_wait);
+            let until_ms = end(self.policy().slow_payment_ms).filter(|_| may_wait);
             return Ok(until_ms.map(|until_ms| details(until_ms, None)));
         }
         let terms = self.policy().bank_transfer.as_ref().filter(|_| !self.has_outlasted_transfer(hold));
@@ -232,7 +229,7 @@ impl Sale {
         self.end_wait(order, None);
     }
 
-    /// Leaves a hold that waited for a transfer the time of a checkout, or the rest of its turn on the waiting list.
+    /// Shortens a hold that waited for a transfer to one checkout, or the rest of its turn on the waiting list.
     pub(crate) fn end_long_hold(&mut self, held: CheckedHold, changes: &mut Vec<Change>) {
         let hold = held.hold();
         let checkout_ms = self.now_ms.saturating_add(self.seating.default_ttl_ms(hold.channel).into());
@@ -250,8 +247,7 @@ impl Sale {
 
     /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
     pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
-        let is_cancelled = self.is_event_cancelled();
-        let now_ms = if is_cancelled { u64::MAX } else { now_ms };
+        let now_ms = if self.is_event_cancelled() { u64::MAX } else { now_ms };
         self.orders.payments()?.slow_due(now_ms)
     }
 

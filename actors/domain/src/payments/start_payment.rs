@@ -1,8 +1,7 @@
 //! `StartPayment`: makes a hold await payment through a provider. A free order is placed at once. While the provider
 //! may still collect money, the hold can neither be confirmed by its partner nor lose seats.
 //!
-//! A *slow* payment is a bank transfer or direct debit, which takes days. `planted(..)` enables a deliberate bug for
-//! mutation tests, and is always false in production.
+//! A *slow* payment is a bank transfer or direct debit, which takes days.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;
@@ -16,8 +15,7 @@ use onsale_core::rejection::Rejection;
 use crate::command::Request;
 use crate::sale::Sale;
 
-/// The payment reference of orders that cost nothing.
-const FREE: &[u8] = b"free";
+const FREE_REFERENCE: &[u8] = b"free";
 
 impl Sale {
     pub(crate) fn start_payment(
@@ -34,7 +32,7 @@ impl Sale {
         let new = self.orders.check_new(order)?;
         let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;
         if money.amount == 0 || planted(Bug::OrderBeforeMoney) {
-            let payment = PaymentReference::new(FREE).unwrap_or_default();
+            let payment = PaymentReference::new(FREE_REFERENCE).unwrap_or_default();
             let done = self.sell(held, order, new, &payment, changes);
             self.apply_checkout(order);
             return Ok(done);
@@ -51,7 +49,6 @@ impl Sale {
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         self.orders.await_payment(new, hold, provider, money, None, self.now_ms);
-        // Flag a buyer who starts too many payments.
         self.flag_excess_attempts(order, hold.partner, hold.buyer);
         self.enable_slow_payment(order, slow, changes);
         Ok(self.done(deadline_ms, seats))

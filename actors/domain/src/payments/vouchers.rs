@@ -10,18 +10,17 @@ use crate::sale::Sale;
 impl Sale {
     /// Returns the most that a voucher can pay for a new order, or 0 if it is unknown.
     pub fn spendable(&self, voucher: u128) -> i64 {
-        self.balance_beside(voucher, self.reserved_of_voucher(voucher))
+        self.balance_excluding(voucher, self.reserved_of_voucher(voucher))
     }
 
     /// Works like `spendable`, but an awaited order gets exactly the part that is reserved for it.
     pub(crate) fn spendable_for(&self, voucher: u128, order: OrderId) -> i64 {
         match self.payment(order).and_then(|it| self.reserved_by(it, voucher)) {
-            Some(reserved) => self.balance_beside(voucher, 0).min(reserved),
+            Some(reserved) => self.balance_excluding(voucher, 0).min(reserved),
             None => self.spendable(voucher),
         }
     }
 
-    /// Returns the part of a voucher that awaited orders count on.
     pub fn reserved_of_voucher(&self, voucher: u128) -> i64 {
         let awaited = self.orders.payments().into_iter().flat_map(Payments::in_transit);
         sum(awaited.filter_map(|it| self.reserved_by(it, voucher)))
@@ -32,15 +31,19 @@ impl Sale {
             && payment.is_processing()
             && self.has(Feature::ReservedVouchers)
             && self.reserved_gift_card(payment.hold, payment.order).is_none();
-        let price = is_reserved.then(|| self.orders.owed_for(payment.hold))??;
+        if !is_reserved {
+            return None;
+        }
+        let price = self.orders.owed_for(payment.hold)?;
         Some(price.amount.saturating_sub(payment.money.amount))
     }
 
-    fn balance_beside(&self, voucher: u128, reserved: i64) -> i64 {
-        let found = self.voucher(voucher).filter(|_| !self.is_voucher_frozen(voucher)).zip(self.price_list());
-        found.map_or(0, |(balance, (_, prices))| {
-            let left = if reserved > 0 { balance.saturating_sub(reserved).max(0) } else { balance };
-            prices.list.round_down_to_step(left)
-        })
+    fn balance_excluding(&self, voucher: u128, reserved: i64) -> i64 {
+        let balance = self.voucher(voucher).filter(|_| !self.is_voucher_frozen(voucher));
+        let (Some(balance), Some((_, prices))) = (balance, self.price_list()) else {
+            return 0;
+        };
+        let left = if reserved > 0 { balance.saturating_sub(reserved).max(0) } else { balance };
+        prices.list.round_down_to_step(left)
     }
 }

@@ -12,11 +12,9 @@ use crate::sale::Sale;
 impl Sale {
     /// Returns the added codes without copying them.
     pub fn added_codes(&self) -> AddedCodes {
-        let prices = self.orders.prices();
-        prices.map(|it| it.codes.added.clone()).unwrap_or_default()
+        self.orders.prices().map(|it| it.codes.added.clone()).unwrap_or_default()
     }
 
-    /// Returns the added codes together with those that the event shares with others.
     pub fn added_and_shared_codes(&self) -> AddedCodes {
         let mut all = self.added_codes();
         for (target, shared) in self.orders.prices().into_iter().flat_map(|it| &it.codes.shared.0) {

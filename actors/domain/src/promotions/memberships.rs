@@ -48,7 +48,6 @@ pub struct Plan {
     pub offsets: Vec<(u64, i64)>,
 }
 
-/// The argument of `ChangeMemberships`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipChange {
     Plan {
@@ -94,7 +93,6 @@ impl Plan {
             && self.offsets.is_sorted()
     }
 
-    /// Returns whether its cards enter any event without a ticket.
     pub fn enters_events(&self) -> bool {
         self.entry.as_ref().is_none_or(|it| !it.is_empty())
     }
@@ -180,9 +178,7 @@ impl Sale {
     }
 
     pub(crate) fn check_memberships(&self, claim: &mut InvariantReporter<'_>) {
-        let Some(all) = self.memberships() else {
-            return;
-        };
+        let Some(all) = self.memberships() else { return };
         let mut reversed = ChunkedSet::default();
         all.cards_by_hold.iter().for_each(|(hold, card)| reversed.insert((card, hold)));
         claim(

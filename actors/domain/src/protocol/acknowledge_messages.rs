@@ -1,4 +1,4 @@
-//! `AcknowledgeMessages`: drops the packets that a peer has applied, or that nobody is left to receive.
+//! `AcknowledgeMessages`: drops the packets that a peer has applied, or whose peer no longer exists.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;

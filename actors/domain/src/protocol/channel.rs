@@ -79,7 +79,6 @@ impl Channel {
 }
 
 impl Batch {
-    /// Returns the command for the receiver.
     pub fn delivery(&self) -> Service {
         Service::DeliverMessages { batch: self.clone() }
     }
@@ -95,7 +94,7 @@ impl Batch {
 }
 
 impl Protocol {
-    /// Returns the next batch for each peer that has messages waiting. `from` is this actor's ID.
+    /// `from` is this actor's ID.
     pub fn deliveries(&self, from: SaleId) -> impl Iterator<Item = Batch> {
         self.outgoing.keys().map(move |to| self.next_batch(from, *to))
     }

@@ -1,4 +1,5 @@
-//! Links to orders in other events, and the watches over those whose transaction was lost.
+//! The state that tracks *orphans*: committed exchanges whose old order was lost in a restore.
+//! `exchanges::between_events::orphan` has the logic.
 
 use std::sync::Arc;
 
@@ -7,14 +8,14 @@ use onsale_core::stored;
 
 use crate::protocol::{Plan, Protocol, TransactionId};
 
-/// An orphan, and how many exchanges lie between the watched order and its old order.
+/// An orphan's transaction, and the *depth*: how many exchanges lie between the watched order and the old order.
 pub type WatchId = (TransactionId, u32);
 
 /// An event's watch on one of its orders, for an orphan that descends from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrphanWatch {
     pub plan: Arc<Plan>,
-    /// The transaction that would have brought the order back is reversed.
+    /// The order will not come back, because the transaction that placed it was reversed.
     pub is_abandoned: bool,
 }
 
@@ -35,7 +36,7 @@ impl Protocol {
         let orders = reversed.orders();
         for (&(_, depth), watch) in &mut self.orphans {
             let step = watch.step(depth);
-            watch.is_abandoned |= step.is_some_and(|[own, _]| orders.contains(&own));
+            watch.is_abandoned |= step.is_some_and(|[watched, _]| orders.contains(&watched));
         }
     }
 }

@@ -62,7 +62,6 @@ impl Pending {
 }
 
 impl Sale {
-    /// Returns everything that this actor, whose ID is `actor`, waits for.
     pub fn pending_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
         let protocol = self.protocol();
         let messages = protocol.outgoing.iter().map(|(peer, queue)| {
@@ -73,17 +72,17 @@ impl Sale {
                 ..Pending::new(PendingKind::Message, "message", since_ms)
             }
         });
-        let transactions = protocol.open.values().map(|it| {
-            let since_ms = Some(it.changed.issued_at_ms());
+        let transactions = protocol.open.values().map(|record| {
+            let since_ms = Some(record.changed.issued_at_ms());
             Pending {
-                state: it.status.name(),
-                peers: if it.is_coordinator() {
-                    it.waiting.iter().copied().collect()
+                state: record.status.name(),
+                peers: if record.is_coordinator() {
+                    record.waiting.iter().copied().collect()
                 } else {
-                    vec![it.plan.coordinator]
+                    vec![record.plan.coordinator]
                 },
-                orders: it.plan.orders(),
-                ..Pending::new(PendingKind::Transaction, it.plan.work.name(), since_ms)
+                orders: record.plan.orders(),
+                ..Pending::new(PendingKind::Transaction, record.plan.work.name(), since_ms)
             }
         });
         let reinstatement = protocol

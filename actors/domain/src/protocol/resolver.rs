@@ -1,7 +1,7 @@
 //! Completes, compensates or reports the transactions of which a loss of data has left only a part.
 //!
-//! Each actor recaps its recent transactions to its peers. If any actor has committed, the others redo their parts. If
-//! one cannot, the transaction is reversed, and the others compensate. What changes is recorded as a [`Discrepancy`].
+//! Each actor sends its peers a *recap* (plan and status) of each recent transaction. If any actor has committed, the
+//! others redo their parts. If one cannot, the others compensate. What changes is recorded as a [`Discrepancy`].
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub struct Discrepancy {
     pub finding: Finding,
 }
 
-/// What has become of the part of the actor that reports it.
+/// What happened to the reporting actor's part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// It was lost, and has been carried out again.
@@ -55,12 +55,10 @@ stored!(Finding:
 );
 
 impl Protocol {
-    /// Returns whether anything waits for a peer, the resolver or an operator.
     pub fn needs_attention(&self) -> bool {
         !self.is_idle() || self.reinstated_at_ms.is_some() || !self.discrepancies.is_empty()
     }
 
-    /// Returns the open and the closed transactions.
     pub fn transactions(&self) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
         self.open.iter().chain(&self.closed)
     }
@@ -78,8 +76,8 @@ impl Sale {
         is_due.then_some(Service::ResolveTakeover { epoch, term, events: Vec::new() })
     }
 
-    /// Brings back the transactions whose parts a reinstatement has brought back, and what was reported about its
-    /// orders. If only a peer's part has come back, that peer's recap leads to a redo here.
+    /// Restores the transactions and discrepancies of reinstated orders. If only a peer's part was reinstated, that
+    /// peer's recap leads to a redo here.
     pub fn reinstate_transactions(
         &mut self,
         recorded: &Protocol,
@@ -151,22 +149,22 @@ impl Sale {
         actor: SaleId,
         id: TransactionId,
         plan: Arc<Plan>,
-        theirs: Status,
+        peer_status: Status,
         changes: &mut Vec<Change>,
     ) {
         // A coordinator without a record cannot have decided to commit, unless a participant says so.
         let presumed = Status::aborted(actor, Rejection::SeasonTimedOut);
         let mut record = self.new_record(actor, plan, presumed);
         // After an abort, a part that is in effect belongs to a later attempt.
-        if !matches!(theirs, Status::Aborted { .. })
+        if !matches!(peer_status, Status::Aborted { .. })
             && record.plan.work.part().is_applied(self, &record.context(id, changes))
         {
             record.status = Status::Committed;
-        } else if theirs == Status::Prepared && !record.is_coordinator() {
+        } else if peer_status == Status::Prepared && !record.is_coordinator() {
             return self.vote(actor, id, record.plan, changes);
         }
-        if theirs.rank() > record.status.rank() {
-            self.repair_part(id, record, theirs, changes);
+        if peer_status.rank() > record.status.rank() {
+            self.repair_part(id, record, peer_status, changes);
         } else {
             self.recap(id, record, changes);
         }

@@ -141,7 +141,6 @@ impl Transaction {
 }
 
 impl Protocol {
-    /// Returns the transactions that `ExpireTransactions` would abort.
     pub fn overdue(&self, now_ms: u64) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
         self.open.iter().filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
     }
@@ -159,7 +158,8 @@ impl Protocol {
         if is_new && self.closed.len().is_multiple_of(CLOSED_KEPT) {
             let mut times = Vec::from_iter(self.closed.values().map(|it| it.changed.issued_at_ms()));
             let surplus = times.len().saturating_sub(CLOSED_KEPT);
-            let kept_from_ms = recent_ms.min(*times.select_nth_unstable(surplus).1);
+            let (_, oldest_kept_ms, _) = times.select_nth_unstable(surplus);
+            let kept_from_ms = recent_ms.min(*oldest_kept_ms);
             self.closed.retain(|_, it| it.changed.issued_at_ms() >= kept_from_ms);
         }
     }
@@ -168,7 +168,7 @@ impl Protocol {
 /// The maximum number of events in a season ticket.
 pub const EVENTS_MAX: usize = 64;
 
-/// An event's vote against a round.
+/// Which event refused a transaction, and why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refusal {
     pub event: SaleId,
@@ -215,19 +215,19 @@ impl Sale {
             // The sender's plan may have details that this one lacks.
             record.plan = Arc::clone(plan);
         }
-        let theirs = match update {
+        let peer_status = match update {
             Update::Prepare { .. } => Status::Prepared,
             Update::Status { status } | Update::Recap { status, .. } => status,
         };
         let status = record.status;
-        let is_vote = theirs.rank() == status.rank()
+        let is_vote = peer_status.rank() == status.rank()
             || planted(Bug::RefusalCountsAsVote) && record.is_coordinator() && status == Status::Prepared;
         if record.is_coordinator() && is_vote {
             if record.waiting.remove(&from) {
                 self.store_and_continue(id, record, changes);
             }
-        } else if theirs.rank() > status.rank() {
-            self.raise_status(id, record, theirs, changes);
+        } else if peer_status.rank() > status.rank() {
+            self.raise_status(id, record, peer_status, changes);
         } else if !record.is_coordinator() || matches!(update, Update::Recap { .. }) {
             // A vote that an abort has overtaken needs no answer, but a participant that has lost the decision does.
             let update = record.report();
@@ -241,8 +241,9 @@ impl Sale {
             Arc::make_mut(&mut record.plan).work = work;
         }
         let prepared = record.plan.work.part().prepare(self, &mut record.context(id, changes));
-        let status = prepared.map_or_else(|why| Status::aborted(actor, why), |()| Status::Prepared);
-        record.status = status;
+        if let Err(why) = prepared {
+            record.status = Status::aborted(actor, why);
+        }
         let update = record.report();
         self.announce_status(id, record, update, changes);
     }
@@ -289,9 +290,9 @@ impl Sale {
 
     /// Stores a record. A coordinator that has heard from all participants then decides, or finishes.
     pub(super) fn store_and_continue(&mut self, id: TransactionId, record: Transaction, changes: &mut Vec<Change>) {
-        let has_all = record.waiting.is_empty()
+        let has_all_replies = record.waiting.is_empty()
             || planted(Bug::FirstVoteDecides) && record.waiting.len() < record.plan.participants.len();
-        let complete = (record.is_coordinator() && has_all).then(|| record.clone());
+        let complete = (record.is_coordinator() && has_all_replies).then(|| record.clone());
         self.protocol_mut().store(id, record);
         let Some(record) = complete else {
             return;

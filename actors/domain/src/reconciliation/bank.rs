@@ -1,4 +1,4 @@
-//! The book of an organiser's bank accounts: every booking that concerns tickets, and what became of it.
+//! The *book* of an organiser's bank accounts: every statement line (*booking*) that concerns tickets, and its orders.
 //!
 //! Recognising a booking takes heuristics, which stay out of the log. A node reads the bookings that could be the same,
 //! decides, and writes its result on condition that the book's version is unchanged.
@@ -300,7 +300,7 @@ impl Sale {
 
     pub(crate) fn restate_bookings(&mut self, since_ms: u64) {
         if let Some(book) = self.organiser().map(|it| Arc::clone(&it.bank)) {
-            let recent = || book.bookings.iter().filter(|it| it.0 >= since_ms).map(|(_, booking)| booking);
+            let recent = || book.bookings.iter().filter(|(at_ms, _)| *at_ms >= since_ms).map(|(_, booking)| booking);
             for booking in recent() {
                 self.send_booking(booking);
             }
@@ -313,9 +313,7 @@ impl Sale {
     /// Puts a booking back on the list, because an event could not count its share.
     pub(crate) fn reopen_booking(&mut self, id: u128, share: &Share) {
         let now_ms = self.now_ms;
-        let Ok(Organiser { bank, .. }) = self.organiser_mut() else {
-            return;
-        };
+        let Ok(Organiser { bank, .. }) = self.organiser_mut() else { return };
         let found = bank
             .numbers_with(Key::Id { id }.digest())
             .filter_map(|number| bank.get(number))
@@ -327,9 +325,9 @@ impl Sale {
         }
     }
 
-    pub(crate) fn send_open_debits(&mut self, order: EventOrder) {
-        if let Some(debits) = self.organiser().map(|it| it.bank.open_debits(order)) {
-            self.send(order.0, Message::OpenDebits { order: order.1, debits });
+    pub(crate) fn send_open_debits(&mut self, (event, order): EventOrder) {
+        if let Some(debits) = self.organiser().map(|it| it.bank.open_debits((event, order))) {
+            self.send(event, Message::OpenDebits { order, debits });
         }
     }
 }

@@ -6,6 +6,8 @@
 //!
 //! Of a payment for several events, this one knows only the others' totals. Ending another event's tickets by mistake
 //! would lock the buyer out, so an amount that may as well be another event's is left to staff.
+//!
+//! A charge's *advance* is money that the provider has refunded, but that no return accounts for yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +34,7 @@ const ENDED_TIERS_MAX: usize = 3;
 #[derive(Clone, Default)]
 struct Choice {
     places: Vec<u16>,
-    /// How many of them are scanned or given away, and so were hardly returned.
+    /// How many of them are scanned or given away, and so unlikely to have been returned.
     in_use: usize,
     /// Other tickets of the order are just like these, or have not been tried.
     has_alternative: bool,
@@ -98,8 +100,8 @@ impl Sale {
             return Some((TicketMatch::Certain, SeatRuns::default()));
         }
         let advance = self.paying_advance(order);
-        let is_at_rest = season.standing == SeasonStatus::Sold && season.is_revocable();
-        if !is_at_rest || season.kept.iter().any(|(_, share)| may_be_tickets_of(*share, advance)) {
+        let is_settled = season.standing == SeasonStatus::Sold && season.is_revocable();
+        if !is_settled || season.kept.iter().any(|(_, share)| may_be_tickets_of(*share, advance)) {
             return None;
         }
         let all = self.check_take_back(order, &[]).ok()?;
@@ -143,9 +145,7 @@ impl Sale {
         let mut candidates = Vec::new();
         for id in self.orders_funded_by(payment) {
             let is_settled = self.check_credited(id).is_ok() && self.check_unpinned_order(id).is_ok();
-            let Some(all) = self.check_take_back(id, &[]).ok().filter(|_| is_settled) else {
-                continue;
-            };
+            let Some(all) = self.check_take_back(id, &[]).ok().filter(|_| is_settled) else { continue };
             let times = self.return_times(&all);
             for choice in self.choices(&all) {
                 let by_staff = (self.check_take_back(id, &choice.places), true);
@@ -181,13 +181,13 @@ impl Sale {
             let key = (price == 0, price, ticket.place.section, ticket.kind, is_in_use);
             kinds.entry(key).or_default().push(ticket.number.place);
         }
-        let (mut choices, mut is_cut) = (vec![Choice::default()], false);
+        let (mut choices, mut is_truncated) = (vec![Choice::default()], false);
         for ((.., is_in_use), places) in &kinds {
             let earlier = choices.clone();
             let counts = (1..=places.len()).flat_map(|count| earlier.iter().map(move |choice| (count, choice)));
             for (count, choice) in counts {
-                is_cut = choices.len() > CHOICES_MAX;
-                if is_cut {
+                is_truncated = choices.len() > CHOICES_MAX;
+                if is_truncated {
                     break;
                 }
                 choices.push(Choice {
@@ -198,7 +198,7 @@ impl Sale {
             }
         }
         choices.retain(|it| !it.places.is_empty());
-        if is_cut {
+        if is_truncated {
             choices.iter_mut().for_each(|it| it.has_alternative = true);
             choices.push(Choice { places: kinds.into_values().flatten().collect(), ..Choice::default() });
         }

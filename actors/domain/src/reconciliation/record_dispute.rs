@@ -47,8 +47,7 @@ impl Sale {
         if self.sale_survives(order, index, dispute) {
             return self.lose_in_part(order, index, dispute, changes);
         }
-        let record = self.orders.get(order);
-        let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
+        let is_orders_payment = self.orders.get(order).is_some_and(|it| it.payment == name.reference);
         let settles_loss =
             self.has(Feature::DisputeSettlement) && dispute.stage == DisputeStage::Lost && is_orders_payment;
         let related = self.orders_funded_by(order);
@@ -58,7 +57,7 @@ impl Sale {
         if dispute.stage == DisputeStage::Open && self.has(Feature::DisputeSequence) {
             self.change_charge(order, index, Charge::separate_earlier_refunds);
         }
-        // A premium is the amount paid above face value for a resold ticket.
+        // 1. Find the resale premium (the amount paid above face value) that a lost dispute takes back.
         let (mut premium, mut premium_order) = (0, None);
         if settles_loss && pays {
             // Older orders do not store the money retained from returns, such as cancellation fees. It is derived from
@@ -74,6 +73,7 @@ impl Sale {
             let holder = related.iter().find(|id| self.has_premium_from(**id, order));
             ended_premium = holder.map_or(0, |holder| self.premium(*holder));
         }
+        // 2. Replace waiting refunds, and inform the other events that this payment has funded (the borrowers).
         let (mut lent, mut replaced_for_borrowers) = (0, 0);
         let source = FundSource::Payment { order };
         let claimed_here = sum(funded.iter().map(|(_, amount)| *amount).chain([premium, ended_premium]));
@@ -96,12 +96,12 @@ impl Sale {
         let now_ms = self.now_ms;
         let season_loss =
             if pays && dispute.stage == DisputeStage::Lost { self.write_off_season_shares(order) } else { 0 };
-        // Store the dispute, with the total that the charge still pays for.
+        // 3. Store the dispute, with the total that the charge still pays for.
         let claimed = sum([claimed_here, season_loss, lent]);
         self.change_payments_and_draft(order, |payments| {
             payments.update_charge(order, index, |charge| charge.record_dispute(dispute, claimed, now_ms))
         });
-        // Report the change for each affected order, and cancel its tickets if the dispute is lost.
+        // 4. Report the change for each affected order, and cancel its tickets if the dispute is lost.
         let season = FundSource::Share { id: order };
         if pays && self.funds(order).iter().any(|fund| fund.source == season) {
             self.announce_payment_change(order);
@@ -111,8 +111,7 @@ impl Sale {
             if dispute.stage == DisputeStage::Lost
                 && let Ok(mut plan) = self.check_full_removal(id)
             {
-                let has_premium = Some(id) == premium_order;
-                plan.premium = if has_premium { premium } else { 0 };
+                plan.premium = if Some(id) == premium_order { premium } else { 0 };
                 self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
             }
         }
@@ -122,7 +121,7 @@ impl Sale {
             let excess = disputed.saturating_sub(owed_before).saturating_sub(claimed);
             self.reverse_excess(order, &related, excess.max(0), ended_premium);
         }
-        // The organiser bears any loss that the cancellations do not cover.
+        // 5. Post to the ledger. The organiser bears any loss that the cancellations do not cover.
         if dispute.stage == DisputeStage::Lost {
             self.after_sale.ledger.draft_loss();
         }
@@ -192,8 +191,10 @@ impl Sale {
             });
             // Other events count their whole shares as disputed.
             if change > 0 && (self.season(order).is_some() || !self.loans(order).is_empty()) {
-                let rest = core::mem::take(&mut change);
-                self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_add(rest));
+                let remainder = core::mem::take(&mut change);
+                self.change_after_sale_record(order, |record| {
+                    record.returned = record.returned.saturating_add(remainder)
+                });
             }
         }
     }

@@ -1,9 +1,9 @@
-//! `RecordLostRefund`: records a refund that a provider has paid under one of the sale's numbers, at a request that was
-//! lost with the end of the log.
+//! `RecordLostRefund`: records a refund that a provider has paid, although the sale's request for it was lost with the
+//! end of the log.
 //!
 //! The sale no longer knows which tickets it was for. Its money therefore counts towards a refund that has reused the
-//! number, and then ends the tickets that its amount fits (`reconciliation::lost_returns`). Any rest is assigned like a
-//! refund from the provider's dashboard.
+//! number, and then ends the tickets that its amount fits (`reconciliation::lost_returns`). Any remainder is assigned
+//! like a refund from the provider's dashboard.
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
@@ -40,7 +40,7 @@ impl Sale {
         let now_ms = self.now_ms;
         self.change_charge(order, index, |charge| {
             charge.adopt_refund(number, amount, now_ms);
-            charge.offset_owed(false, now_ms);
+            charge.offset_owed(now_ms);
         });
         self.announce_payment_change(order);
 

@@ -23,7 +23,7 @@ impl Sale {
         });
         let steps = self.seasons_due(OrderId(0)).filter_map(|order| self.next_season_step(order));
         let seasons = steps.map(move |step| Pending {
-            peers: step.asks.iter().map(|(event, _)| *event).collect(),
+            peers: step.commands.iter().map(|(event, _)| *event).collect(),
             orders: vec![(actor, step.order)],
             ..Pending::new(PendingKind::Legacy, "season ticket", None)
         });

@@ -10,7 +10,7 @@ use onsale_core::orders::Money;
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{CommandResult, success};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::exchanges::between_events::Exchange;
 use crate::exchanges::{Rebooking, TradeIn};
 use crate::money::ledger::{Account, Cause};
@@ -18,7 +18,7 @@ use crate::orders::till::{Method, Purpose, Tender};
 use crate::sale::Sale;
 
 /// The most unfinished exchanges into one event.
-const PENDING_MAX: u32 = 100;
+const PENDING_MAX: usize = 100;
 
 /// Returns the tender (clerk and payment method) for the credit, which involves neither cash nor a card.
 fn on_account(tender: &Tender) -> Tender {
@@ -28,8 +28,7 @@ fn on_account(tender: &Tender) -> Tender {
 impl Sale {
     /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
     pub(crate) fn check_credited(&self, order: OrderId) -> Result<(), Rejection> {
-        let pending = &self.after_sale_header().rebookings;
-        if pending.iter().any(|it| it.trade_in.new_order == order) {
+        if self.after_sale_header().rebookings.iter().any(|it| it.trade_in.new_order == order) {
             return Err(Rejection::PaymentOpen);
         }
         Ok(())
@@ -54,9 +53,7 @@ impl Sale {
         if pending.iter().any(is_same) {
             return success();
         }
-        if pending.len() >= PENDING_MAX as usize {
-            return Err(Rejection::TooMuchToKeep { max: PENDING_MAX });
-        }
+        check_len(pending.len().saturating_add(1), PENDING_MAX)?;
         let exchange = Exchange::new(rebooking, hold, partner, price, payment.clone());
         let (held, new) = self.check_exchange_cart(&exchange)?;
         let cmd = &rebooking.trade_in;
@@ -78,8 +75,8 @@ impl Sale {
         Ok(seats)
     }
 
+    /// A repeated command returns the stored decision.
     pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> CommandResult {
-        // Decide only once. A repeated command returns the stored decision.
         if self.rebooked(cmd.order, cmd.new_order).is_none()
             && self.trade_in(cmd, cmd.note.as_ref(), |sale| sale.credit_counter(cmd, changes)).is_err()
         {
@@ -119,8 +116,7 @@ impl Sale {
         is_agreed: bool,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        let pending = &self.after_sale_header().rebookings;
-        let Some(at) = pending.iter().position(|it| it.trade_in.new_order == order) else {
+        let Some(at) = self.after_sale_header().rebookings.iter().position(|it| it.trade_in.new_order == order) else {
             return success();
         };
         self.checks_passed = true;
@@ -139,8 +135,7 @@ impl Sale {
         // The buyer has paid nothing, so nothing is owed, even if the event was cancelled in between.
         self.set_unpaid(order, 0);
         for entry in Vec::from_iter(self.till_entries(order).cloned()) {
-            let amount = entry.amount.saturating_neg();
-            self.add_till_entry(&entry.tender, Purpose::Void, order, amount);
+            self.add_till_entry(&entry.tender, Purpose::Void, order, entry.amount.saturating_neg());
         }
         Ok(seats.unwrap_or_default())
     }

@@ -1,7 +1,6 @@
 //! Returns and refunds tickets as releases before `Feature::Reversals` did.
 //!
-//! Those releases ran at *log level* 2, a version of the replicated log's rules. Their logs must still replay to the
-//! same state, so this behaviour cannot change.
+//! Their logs, at log level 2, must still replay to the same state, so this behaviour cannot change.
 //!
 //! An order's *funds* are the amounts that paid for it, by source. Its *shares* are the parts of its price that go to
 //! the organiser, partners, tax and the platform.
@@ -33,7 +32,7 @@ impl Sale {
         // Take the refund out of the funds first, then the credit, and last the money that the organiser retains.
         let repaid = withdraw_funds(&mut funds, removal.refund().saturating_sub(credit));
         let credited = withdraw_funds(&mut funds, credit);
-        // `planted` enables a deliberate bug for mutation tests, and is always false in production.
+        // `planted` is true only in mutation tests.
         if !planted(Bug::KeptFeeRefundedLater) {
             withdraw_funds(&mut funds, removal.retained());
         }

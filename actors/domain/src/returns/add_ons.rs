@@ -1,4 +1,5 @@
-//! Keeps add-ons from outlasting the tickets that they were bought for.
+//! Cancels add-ons whose admission tickets are gone (*orphans*). A *party* is an order with the orders and holds of the
+//! add-ons that were bought for it later.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,8 +25,7 @@ impl Sale {
         tickets.extend(&old.remaining);
         let mut all = sections(&tickets);
         if let Some(new) = new {
-            let heads = self.primary_places(new);
-            all.extend(self.places_of(&heads).map(|it| it.section));
+            all.extend(self.sections_in(new));
         }
         let lacking = self.seating.add_on_balances(&all).into_iter().find(|(_, balance)| *balance < 0);
         lacking.map_or(Ok(()), |(section, _)| Err(Rejection::AdditionAlone { section }))
@@ -50,8 +50,7 @@ impl Sale {
         for key in Vec::from_iter(links.flat_map(|it| it.unsettled.iter().copied())) {
             let mut party = self.add_on_links().parties.get(&key).cloned().unwrap_or_default();
             // A cancellation refunds every order anyway. After a refusal, the next command tries again.
-            let is_cancelled = self.is_event_cancelled();
-            if is_cancelled || self.end_orphans(&party, changes).is_ok() {
+            if self.is_event_cancelled() || self.end_orphans(&party, changes).is_ok() {
                 party.orders.retain(|order| self.is_paid(*order));
                 party.holds.retain(|hold| self.seating.hold(*hold).is_some());
                 self.add_on_links().settle(key, party);
@@ -82,9 +81,9 @@ impl Sale {
 
     /// Refunds the unused orphans, and voids the used ones.
     fn end_orphans(&mut self, party: &Party, changes: &mut Vec<Change>) -> Result<(), Rejection> {
-        let orphans = self.orphans(party);
+        let orphans = self.surplus_add_ons(party);
         for (is_used, order) in BTreeSet::from_iter(orphans.iter().map(|(is_used, it)| (*is_used, it.order))) {
-            let own = orphans.iter().filter(|it| (it.0, it.1.order) == (is_used, order));
+            let own = orphans.iter().filter(|(used, ticket)| *used == is_used && ticket.order == order);
             let places = Vec::from_iter(own.map(|(_, it)| it.number.place));
             self.check_unpinned_order(order)?;
             self.check_credited(order)?;
@@ -98,7 +97,7 @@ impl Sale {
         Ok(())
     }
 
-    /// Has every party checked again, after orders have changed without a fact for each.
+    /// Marks every party for checking, after orders have changed without a fact for each.
     pub(crate) fn recheck_add_ons(&mut self) {
         if let Some(links) = self.extensions.add_ons.as_mut().map(Arc::make_mut) {
             links.unsettled.extend(links.parties.keys());

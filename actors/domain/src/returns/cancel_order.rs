@@ -36,7 +36,7 @@ impl Sale {
         Ok(self.done(0, seats))
     }
 
-    /// Marks an order as cancelled and releases its seats. The caller handles the refund.
+    /// The caller handles the refund.
     pub(crate) fn end_order(&mut self, id: OrderId, order: CancellableOrder, changes: &mut Vec<Change>) -> SeatRuns {
         self.checks_passed = true;
         let sold = self.orders.cancel(order, &self.seating);

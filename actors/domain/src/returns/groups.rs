@@ -14,7 +14,6 @@ use onsale_core::rejection::Rejection;
 use crate::orders::{Group, GroupStage};
 use crate::sale::Sale;
 
-/// A group as a partner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BuyingGroupView {
     /// `LetGo` (dissolved) as soon as the deadline has passed, even if the refunds have not been made yet.
@@ -42,7 +41,6 @@ impl Sale {
         Some(BuyingGroupView { stage, until_ms, buyers_needed: buyers, orders })
     }
 
-    /// Returns the order with the next group deadline, if that deadline has been reached.
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
         // Deadlines stay in the queue, and `processed_group_deadlines` counts those that have been processed.
         let processed = self.after_sale_header().processed_group_deadlines as usize;
@@ -52,10 +50,10 @@ impl Sale {
 
     /// Refunds the orders whose deadline has passed, along with their groups. Stops after about `max_orders`.
     pub(crate) fn expire_groups(&mut self, max_orders: u32, changes: &mut Vec<Change>) {
-        let mut work = 0_u32;
-        while let Some(order) = self.due_group_order(self.now_ms).filter(|_| work < max_orders) {
-            self.after_sale.header.processed_group_deadlines =
-                self.after_sale_header().processed_group_deadlines.saturating_add(1);
+        let mut handled = 0_u32;
+        while let Some(order) = self.due_group_order(self.now_ms).filter(|_| handled < max_orders) {
+            let processed = &mut self.after_sale.header.processed_group_deadlines;
+            *processed = processed.saturating_add(1);
             let mut to_refund = vec![order];
             let waiting = self.group_membership(order).filter(|it| it.stage == GroupStage::Waiting);
             let named = waiting.filter(|it| !it.group.is_empty()).zip(self.orders.get(order));
@@ -73,7 +71,7 @@ impl Sale {
                 });
             }
             // A deadline that refunds nobody still counts as 1, so that the loop stays bounded.
-            work = work.saturating_add(to_refund.len().max(1) as u32);
+            handled = handled.saturating_add(to_refund.len().max(1) as u32);
             for order in to_refund {
                 if self.end_group_wait(order, GroupStage::LetGo)
                     && let Ok(plan) = self.check_full_removal(order)

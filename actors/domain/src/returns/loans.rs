@@ -1,4 +1,6 @@
-//! The lender's side: it repays the source when a share falls, and tells borrowers what happens to that source.
+//! Refunds across events. When money paid here funds an order in another event, this event is the *lender* and records
+//! a *loan*, and the *borrower* holds a *share*; see `orders::purchase`. This file is the lender's side: it refunds the
+//! payment when a share falls, and sends the borrower a *claim* when the payment is disputed or refunded.
 
 mod borrower;
 mod recovery;
@@ -22,13 +24,13 @@ use crate::sale::after_sale::{Fund, FundSource, Reversal, ReversalReason};
 
 impl Sale {
     /// Records that `funds` pay for the borrower, and that `fee` was kept. The caller credits the clearing account.
-    pub(crate) fn lend(&mut self, own: Link, borrower: Link, funds: &[Fund], fee: i64) {
-        let purchase = self.purchase_mut(own.1);
+    pub(crate) fn lend(&mut self, lender @ (_, order): Link, borrower: Link, funds: &[Fund], fee: i64) {
+        let purchase = self.purchase_mut(order);
         purchase.children.push((borrower, fee));
         purchase.loans.reserve_exact(funds.len());
         for (index, &Fund { source, amount }) in (0..).zip(funds) {
             purchase.loans.push(Loan {
-                id: share_id(own, borrower, index),
+                id: share_id(lender, borrower, index),
                 borrower,
                 source,
                 amount,
@@ -37,9 +39,9 @@ impl Sale {
                 on_hold: 0,
             });
         }
-        for loan in Vec::from_iter(self.loans(own.1).iter().copied().filter(|it| it.borrower == borrower)) {
-            if self.is_suspended(own.1, loan.source) {
-                self.send_suspension(own.1, loan);
+        for loan in Vec::from_iter(self.loans(order).iter().copied().filter(|it| it.borrower == borrower)) {
+            if self.is_suspended(order, loan.source) {
+                self.send_suspension(order, loan);
             }
         }
     }
@@ -55,30 +57,32 @@ impl Sale {
     /// Refunds the amount by which a share has fallen.
     pub(crate) fn receive_share_balance(&mut self, peer: SaleId, id: ShareId, share: Share, changes: &mut Vec<Change>) {
         let Share { left, status, .. } = share;
-        let (own @ (_, order), borrower) = (share.lender, (peer, share.order));
+        let (lender @ (_, order), borrower) = (share.lender, (peer, share.order));
         let Some(mut loan) = self.loans(order).iter().find(|it| it.id == id).copied() else {
             if left < share.amount && !status.has_ended() && !self.rules().test_mode {
-                self.report_discrepancy(SUBJECT, vec![own, borrower], Finding::Lost { why: Rejection::UnknownPayment });
+                self.report_discrepancy(
+                    SUBJECT,
+                    vec![lender, borrower],
+                    Finding::Lost { why: Rejection::UnknownPayment },
+                );
             }
             return;
         };
         // The borrower has lost a return that was refunded, or this event has lost the end of a dispute. Returning the
         // tickets again, or recording the dispute again, settles it without a second refund.
         if !loan.claim.status.has_ended() && (left > loan.left || status == SourceStatus::Lost) {
-            return self.report_discrepancy(SUBJECT, vec![own, borrower], Finding::Kept { peer });
+            return self.report_discrepancy(SUBJECT, vec![lender, borrower], Finding::Kept { peer });
         }
         let amount = loan.left.saturating_sub(left.max(0));
         if amount <= 0 {
             return;
         }
-        let mut record = Reversal::default();
-        self.repay_loan(order, &mut loan, amount, &mut record);
+        self.repay_loan(order, &mut loan, amount, &mut Reversal::default());
         if let FundSource::Payment { order } = loan.source {
             self.assign_paying_advance(order, changes);
         }
     }
 
-    /// Returns part of a loan to its source, and adds it to the totals in `record`.
     fn repay_loan(&mut self, order: OrderId, loan: &mut Loan, amount: i64, record: &mut Reversal) {
         let source = loan.source;
         let (fund, on_hold_before) = (Fund { source, amount }, record.on_hold);
@@ -98,7 +102,8 @@ impl Sale {
 
     /// Refunds what an order has lent to an event whose part is lost.
     pub(crate) fn recall_loans(&mut self, order: OrderId, event: SaleId) {
-        for borrower in Vec::from_iter(self.loans(order).iter().map(|it| it.borrower).filter(|it| it.0 == event)) {
+        let borrowers = self.loans(order).iter().map(|it| it.borrower);
+        for borrower in Vec::from_iter(borrowers.filter(|(sale, _)| *sale == event)) {
             self.recall_from(order, borrower);
         }
     }
@@ -118,7 +123,6 @@ impl Sale {
         record
     }
 
-    /// Tells the borrowers of a source its new status.
     pub(crate) fn announce_source(&mut self, source: FundSource, status: SourceStatus) {
         for (order, mut loan) in self.loans_from(source) {
             if loan.claim.status < status {
@@ -183,7 +187,7 @@ impl Sale {
         total
     }
 
-    /// Has the fees refunded that were paid to move an order here, because its tickets are for a cancelled event.
+    /// Asks the old event to refund the exchange fees of an order, because its new event is cancelled.
     pub(crate) fn reclaim_exchange_fees(&mut self, order: OrderId) {
         let child = self.first_order(order);
         if let Some(((event, order), _)) = self.exchanged_from(child) {

@@ -1,9 +1,6 @@
-//! `NoteReversal`: attaches a staff note to a reversal, which is a return, refund or cancellation of an order's
-//! tickets.
+//! `NoteReversal`: attaches a staff note to a reversal (a return, refund or cancellation).
 //!
 //! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
-//!
-//! An *envelope* is an encrypted record of personal data in the sale's vault.
 
 use std::sync::Arc;
 
@@ -25,12 +22,12 @@ impl Sale {
     ) -> CommandResult {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let reversals = self.reversals(order);
-        let at = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
-        let found = reversals.get(at).filter(|it| index.is_some() || it.note.is_none());
+        let position = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
+        let found = reversals.get(position).filter(|it| index.is_some() || it.note.is_none());
         found.ok_or(Rejection::UnknownPayment)?;
         self.vault.check_all(note.into_iter())?;
 
-        self.put_reversal_note(order, at, note);
+        self.put_reversal_note(order, position, note);
         success()
     }
 

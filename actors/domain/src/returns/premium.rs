@@ -1,8 +1,7 @@
 //! Tracks the *premium* of a resold ticket: the amount that its buyer paid above face value. The premium follows the
 //! ticket through exchanges, and leaves an order with the order's last ticket.
 //!
-//! A `Removal` is a planned return. `markdown` is how much less a resold ticket cost than in its first order.
-//! `round_down_to_step` rounds an amount down to the price list's step.
+//! `markdown` is how much less a resold ticket cost than in its first order.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
@@ -20,7 +19,6 @@ impl Sale {
         }
     }
 
-    /// Adds the premium to a refund.
     pub(crate) fn with_premium(&self, removal: Removal) -> Removal {
         Removal { premium: self.removed_premium(&removal), ..removal }
     }

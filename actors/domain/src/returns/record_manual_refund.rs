@@ -42,7 +42,7 @@ impl Sale {
         // send the money once the record is accepted. Otherwise it is a conflict.
         let same = recorded.iter().find(|(_, it)| it.reference == *reference);
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
-            let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
+            let is_repeat = (amount == 0 || amount == earlier.amount) && !earlier.has_failed;
             let is_harmless = at_provider || !needs_refusal;
             return if is_repeat && is_harmless { success() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
         }

@@ -1,10 +1,8 @@
 //! `RecordOutsideRefund`: records a refund or reversal that was made at the provider, without a request from the sale.
 //!
 //! Until it is assigned, the money is an *advance* on the charge. It first offsets refunds that are owed. The rest
-//! counts as goodwill, unless the charge is now fully refunded, in which case its tickets are cancelled. Webhooks may
-//! arrive twice and in any order.
-//!
-//! *Goodwill* is a refund that leaves the tickets valid.
+//! counts as *goodwill*, which leaves the tickets valid, unless the charge is now fully refunded: then they are
+//! cancelled. Webhooks may arrive twice and in any order.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;
@@ -55,7 +53,6 @@ impl Sale {
         self.assign_advance(order, index, changes)
     }
 
-    /// Works like `assign_advance` for the charge that pays for an order.
     pub(crate) fn assign_paying_advance(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         let mut charges = self.payment(order).into_iter().flat_map(|it| &it.charges);
         if let Some(index) = charges.position(|it| it.disposition == ChargeDisposition::Pays) {
@@ -64,7 +61,6 @@ impl Sale {
         }
     }
 
-    /// Assigns a charge's advance to owed refunds, cancellations or goodwill.
     pub(crate) fn assign_advance(&mut self, order: OrderId, index: usize, changes: &mut Vec<Change>) -> CommandResult {
         let advance = |sale: &Sale| sale.charge_at(order, index).map_or(0, Charge::advance);
         if advance(self) == 0 {
@@ -72,7 +68,7 @@ impl Sale {
         }
         let now_ms = self.now_ms;
         // First offset the owed refunds that the advance clearly replaces.
-        self.change_charge(order, index, |charge| charge.offset_owed(false, now_ms));
+        self.change_charge(order, index, |charge| charge.offset_owed(now_ms));
         let charge = self.charge_at(order, index);
         // Only a charge that pays for the order, unlike an unmatched one, can affect its tickets.
         let pays = charge.is_some_and(|it| it.disposition == ChargeDisposition::Pays);
@@ -105,7 +101,7 @@ impl Sale {
             }
         }
         // As a last resort, offset any refund that is still owed.
-        self.change_charge(order, index, |charge| charge.offset_owed(true, now_ms));
+        self.change_charge(order, index, |charge| charge.offset_any_owed(now_ms));
         if pays {
             self.refund_unrecorded(order, advance(self));
         }

@@ -1,7 +1,6 @@
 //! `RecordRefund`: records a refund's result as reported by the payment provider. A failed refund is owed again.
 //!
-//! A charge is *lost* if its dispute was lost. An *advance* is money that was refunded outside the sale and has not yet
-//! been offset against a refund that is owed.
+//! A charge is *lost* if its dispute was lost.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;

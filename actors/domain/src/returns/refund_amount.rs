@@ -1,10 +1,7 @@
 //! `RefundAmount`: staff refund an amount as goodwill. The order's tickets stay valid.
 //!
-//! Money retained from earlier returns is refunded first, then the tickets' funds, and last a resale premium.
-//!
-//! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
-//! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
-//! resold ticket. Amounts must be multiples of the price list's *step*, to which `round_down_to_step` rounds down.
+//! Money retained from earlier returns (`kept`, such as a cancellation fee) is refunded first, then the *funds* that
+//! pay for the tickets, and last any *premium* paid above face value in a resale.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;

@@ -1,6 +1,4 @@
 //! `RefundCharge`: refunds an unmatched charge, one that pays for no order, after staff have reviewed it.
-//!
-//! `Cause::Stray` marks the postings of such money.
 
 use onsale_core::ids::OrderId;
 use onsale_core::outcome::{Done, SeatRuns};

@@ -24,13 +24,13 @@ impl Sale {
         let mut funds = self.funds(order);
         let refunded = withdraw_funds(&mut funds, plan.worth);
         let is_voucher = |fund: &Fund| matches!(fund.source, FundSource::Voucher { .. });
-        let (vouchers, money): (Vec<_>, Vec<_>) = refunded.into_iter().partition(is_voucher);
+        let (vouchers, other_funds): (Vec<_>, Vec<_>) = refunded.into_iter().partition(is_voucher);
         // A share must go back to the event that took its payment.
-        if money.is_empty() || money.iter().any(|it| matches!(it.source, FundSource::Share { .. })) {
+        if other_funds.is_empty() || other_funds.iter().any(|it| matches!(it.source, FundSource::Share { .. })) {
             return Err(Rejection::NotForGiftCards);
         }
 
-        let (source, amount) = (self.open_refund_card(order, &code), Fund::total(&money));
+        let (source, amount) = (self.open_refund_card(order, &code), Fund::total(&other_funds));
         funds.extend(vouchers);
         funds.push(Fund { source, amount });
         self.change_after_sale_record(order, |record| record.funds = funds);

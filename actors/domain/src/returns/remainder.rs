@@ -1,9 +1,8 @@
 //! Prices the tickets that remain after a partial return, and splits the order's funds between them and the removed
 //! ones.
 //!
-//! An order's *funds* are the amounts that pay for its current tickets, each with its source. If the remaining tickets
-//! lose a discount, they may cost more than those funds, and the tickets that bear the difference are marked
-//! *underpaid*. `prorate(a, b, c)` is `a * b / c`.
+//! An order's *funds* are the money that pays for its current tickets. If the remaining tickets lose a discount, they
+//! may cost more than that, and the tickets that bear the difference are marked *underpaid*.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
@@ -83,7 +82,6 @@ impl Sale {
         Some(Remainder { price, funds: needed })
     }
 
-    /// Re-evaluates the discounts of the remaining tickets.
     fn reprice(&self, order: &Order, original: &Price, remaining_sections: &[Option<u16>]) -> Option<Price> {
         // Consider the whole purchase if other orders share its discounts (`origin`), or if part of a lost discount was
         // already paid or waived (`covered_discount`).

@@ -87,7 +87,6 @@ impl Removal {
         self.worth.saturating_sub(self.price_refund())
     }
 
-    /// Returns the positions of the removed tickets in their order.
     pub(crate) fn places(&self) -> Vec<u16> {
         self.tickets.iter().map(|it| it.number.place).collect()
     }
@@ -150,10 +149,9 @@ impl Sale {
         }
         // Price the remaining tickets. Whatever they do not need of the order's funds is refundable.
         let priced = priced.filter(|_| !remaining.is_empty());
-        let rest = priced.and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
+        let remainder = priced.and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
         let sections: Vec<u16> = remaining_sections.into_iter().flatten().collect();
-        let (worth, shares) = self.removed_value(id, rest.as_ref(), &sections);
-        let rest = rest.map(|rest| rest.price);
+        let (worth, shares) = self.removed_value(id, remainder.as_ref(), &sections);
         let fee_refund = shares.fees.whole.clamp(0, worth);
         let ticket_refund = worth.saturating_sub(fee_refund);
         Ok(Removal {
@@ -161,7 +159,7 @@ impl Sale {
             tickets,
             prices,
             remaining,
-            remaining_price: rest,
+            remaining_price: remainder.map(|remainder| remainder.price),
             shares,
             worth,
             ticket_refund,
@@ -177,12 +175,11 @@ impl Sale {
         })
     }
 
-    /// Plans the removal of all of an order's tickets.
     pub(crate) fn check_full_removal(&self, id: OrderId) -> Result<Removal, Rejection> {
         self.check_removal(id, &[], Repricing::Keep)
     }
 
-    /// Rejects tickets that the buyer may not give up because they are used, disputed or leased to a box office.
+    /// Rejects tickets that are used, disputed or leased to a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
         self.check_not_gift_cards()?;
         self.check_unleased(order)?;
@@ -195,7 +192,6 @@ impl Sale {
             return Err(Rejection::OrderDisputed);
         }
         let mut records = tickets.iter().filter_map(|ticket| self.ticket_record(ticket.number));
-        // `planted` is true only when a mutation test switches on that deliberate bug.
         if records.any(TicketRecord::has_entered) && !planted(Bug::UsedTicketReturned) {
             return Err(Rejection::TicketUsed);
         }
@@ -222,7 +218,6 @@ impl Sale {
         let result = if self.has(Feature::Reversals) {
             self.reverse_tickets(removal, credit, changes)
         } else {
-            // Commands logged under older rules must replay with the old accounting.
             self.take_back_at_level_2(removal, credit, changes)
         };
         if !self.is_paid(id) {
@@ -232,7 +227,7 @@ impl Sale {
         result
     }
 
-    /// Implements `apply_removal` by recording a reversal, which divides the money into refunded, credited and retained.
+    /// Records a reversal, which divides the money into refunded, credited and retained.
     fn reverse_tickets(&mut self, removal: Removal, credit: i64, changes: &mut Vec<Change>) -> (SeatRuns, Vec<Fund>) {
         let mut reversal = self.begin_reversal(removal.order.id, removal.reason);
         let funds = Fund::total(&reversal.funds);
@@ -259,7 +254,7 @@ impl Sale {
         let money = &mut reversal.money;
         money.goodwill = match &removal.remaining_price {
             // Everything was refunded as goodwill, so there are no funds to divide it by.
-            Some(rest) if funds == 0 => money.goodwill.min(rest.total),
+            Some(remainder) if funds == 0 => money.goodwill.min(remainder.total),
             _ => prorate(money.goodwill, Fund::total(&reversal.funds), funds),
         };
         money.last_funds = removal.remaining.is_empty().then_some(funds);
@@ -279,11 +274,11 @@ impl Sale {
 
     /// Removes the tickets from the order and releases their seats, without moving money.
     pub(crate) fn vacate(&mut self, removal: Removal, changes: &mut Vec<Change>) -> SeatRuns {
-        let Removal { order, tickets, remaining, remaining_price: rest, .. } = removal;
-        self.change_after_sale_record(order.id, |after_sale| {
+        let Removal { order, tickets, remaining, remaining_price: remainder, .. } = removal;
+        self.change_after_sale_record(order.id, |record| {
             if !remaining.is_empty() {
-                after_sale.gone.extend(tickets.iter().map(|ticket| ticket.number.place));
-                after_sale.gone.sort_unstable();
+                record.gone.extend(tickets.iter().map(|ticket| ticket.number.place));
+                record.gone.sort_unstable();
             }
         });
         // Reset each removed ticket's record, except for its scan history, gift recipient and barcode.
@@ -310,9 +305,9 @@ impl Sale {
         let remaining_places = self.places_of_tickets(&remaining);
         let seats = remaining_places.seats();
         self.seating.release_sold_part(cancellation.sold(), &freed, remaining_places);
-        if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
+        if let Some((prices, remainder)) = self.orders.prices_mut().zip(remainder) {
             let buyer = self.seating.buyer(order.partner, order.buyer);
-            prices.shrink(cancellation.sold(), rest, buyer);
+            prices.shrink(cancellation.sold(), remainder, buyer);
         }
         self.mark_order_changed(order.id);
         self.emit_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);

@@ -28,7 +28,7 @@ impl Sale {
         Ok(self.refund(plan, changes))
     }
 
-    /// Executes a validated return, and posts its refund to the ledger.
+    /// Executes a validated return, and posts its refund.
     pub(crate) fn refund(&mut self, plan: Removal, changes: &mut Vec<Change>) -> SeatRuns {
         let (order, reason) = (plan.order.id, plan.reason);
         let tickets = plan.tickets.len() as u32;

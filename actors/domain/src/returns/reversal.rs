@@ -1,7 +1,7 @@
 //! Takes money back out of an order. Every refund, exchange and chargeback is such a *reversal*.
 
 use onsale_core::ids::{OrderId, PartnerId};
-use onsale_core::orders::{Charge, Payee, Payments};
+use onsale_core::orders::{Charge, Payee};
 
 use crate::money::ledger::{Account, Cause, PostedShares, Shares};
 use crate::money::order_money::merge;
@@ -15,8 +15,6 @@ use crate::sale::after_sale::{Fund, FundSource, OrderMoney, Premium, Reversal, R
 #[must_use]
 pub(crate) struct PendingReversal {
     order: OrderId,
-    /// Includes the money *retained* from earlier returns (`kept`), and any *premium* paid above face value in a
-    /// resale.
     pub(crate) money: OrderMoney,
     /// The money that pays for the order's current tickets, by source.
     pub(crate) funds: Vec<Fund>,
@@ -41,7 +39,6 @@ impl PendingReversal {
         shortfall
     }
 
-    /// Works like `repay_as_goodwill` with the money of one source.
     pub(crate) fn repay_source_as_goodwill(&mut self, max: i64, source: FundSource) -> i64 {
         let Some(at) = self.funds.iter().rposition(|fund| fund.source == source) else {
             return max;
@@ -115,20 +112,16 @@ impl Sale {
         self.checks_passed = true;
         self.change_after_sale_record(order, |after_sale| after_sale.funds = funds);
         money.posted = self.earned_shares(order);
-        // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited. The debits are
-        // *drafted*: collected, to be posted later as one ledger entry.
+        // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited.
         let reversed = posted_before.minus(&money.posted).minus(&money.posted_for_kept);
         self.draft_debits(&reversed);
         // A refunded premium comes out of the reseller's profit.
         if let Some(Premium { seller, .. }) = money.premium.filter(|_| repaid_premium > 0) {
             self.draft(Account::ResaleProfit, repaid_premium);
-            self.change_after_sale_record(seller, |after_sale| {
-                after_sale.profit = after_sale.profit.saturating_sub(repaid_premium)
-            });
+            self.change_after_sale_record(seller, |it| it.profit = it.profit.saturating_sub(repaid_premium));
             self.mark_order_changed(seller);
         }
-        let stored = self.orders.get(order);
-        let partner = stored.map_or(PartnerId(0), |stored| stored.partner);
+        let partner = self.orders.get(order).map_or(PartnerId(0), |it| it.partner);
         for fund in repaid {
             self.record_repayment(order, fund, &mut record);
             self.note_payees(fund.source, &[(Payee::Order { order }, fund.amount)]);
@@ -143,9 +136,7 @@ impl Sale {
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
         }
-        self.change_after_sale_record(order, |after_sale| {
-            after_sale.returned = after_sale.returned.saturating_add(record.amount())
-        });
+        self.change_after_sale_record(order, |it| it.returned = it.returned.saturating_add(record.amount()));
         self.cap_season_refunds(order);
         if record.tickets > 0 && self.is_event_cancelled() {
             self.reclaim_exchange_fees(order);
@@ -158,7 +149,6 @@ impl Sale {
         self.notify(order, OutboxTopic::Reversed { number });
     }
 
-    /// Adds a repaid amount to the total for its destination in `record`.
     pub(crate) fn record_repayment(&mut self, order: OrderId, Fund { source, amount }: Fund, record: &mut Reversal) {
         let total = match source {
             FundSource::Partner if record.reason == ReversalReason::Unsold => {
@@ -171,9 +161,7 @@ impl Sale {
                 });
             }
             FundSource::Partner => {
-                self.change_after_sale_record(order, |after_sale| {
-                    after_sale.at_partner.push((record.at_ms, amount.saturating_neg()))
-                });
+                self.change_after_sale_record(order, |it| it.at_partner.push((record.at_ms, amount.saturating_neg())));
                 &mut record.by_partner
             }
             FundSource::Voucher { key } => {
@@ -197,7 +185,6 @@ impl Sale {
         *total = total.saturating_add(amount);
     }
 
-    /// Refunds up to `max` of an order's retained money, and posts the refund.
     pub(crate) fn refund_retained(&mut self, order: OrderId, max: i64, reason: ReversalReason) {
         let mut pending = self.begin_reversal(order, reason);
         pending.repay_retained(max, |source| reason == ReversalReason::Dispute || !self.has_lost_dispute(source));
@@ -209,10 +196,5 @@ impl Sale {
     pub(crate) fn announce_payment_change(&mut self, order: OrderId) {
         self.mark_order_changed(order);
         self.notify(order, OutboxTopic::PaymentChanged);
-    }
-
-    /// Changes an order's payment, if the event has payments, and drafts the matching ledger entries.
-    pub(crate) fn change_payments_and_draft(&mut self, order: OrderId, change: impl FnOnce(&mut Payments)) {
-        self.update_payment_and_draft(order, |orders| orders.payments_mut().ok().map(change));
     }
 }

@@ -1,4 +1,5 @@
-//! Limits the refunds of a season ticket's parts to what its payment still holds.
+//! A season ticket has a *part* in each event, and its payment is in the first. After a lost dispute, this lowers each
+//! part's refunded total to what the chargeback has not replaced.
 
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::{Deal, Payee, Repayment};
@@ -38,20 +39,19 @@ impl Sale {
     }
 
     pub(crate) fn send_season_refunds(&mut self, order: OrderId, season: &Season) {
-        for &(event, amount) in season.final_refunds.iter().filter(|it| season.others.contains(&it.0)) {
+        for &(event, amount) in season.final_refunds.iter().filter(|(event, _)| season.others.contains(event)) {
             self.send(event, Message::SeasonRefunds { order, amount });
         }
     }
 
-    /// Lowers a part's refunded total to what stands after a lost dispute. A refund may still come before the
-    /// cancellation, and is never paid.
+    /// A refund may still come between the lost dispute and the cancellation, and is never paid.
     pub(crate) fn cap_season_refunds(&mut self, order: OrderId) {
         let own = |season: &Season| {
-            season.final_refunds.iter().find(|it| Some(it.0) == season.share.map(|it| it.event)).copied()
+            let own_event = season.share?.event;
+            season.final_refunds.iter().find(|(event, _)| *event == own_event).copied()
         };
         if let Some((_, max)) = self.season(order).and_then(own) {
-            let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
-            self.lower_refunded_total(order, returned.saturating_sub(max));
+            self.lower_refunded_total(order, self.refunded_total(order).saturating_sub(max));
         }
     }
 }

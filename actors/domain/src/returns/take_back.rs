@@ -1,6 +1,4 @@
 //! `TakeBack`: lets staff cancel tickets with a full refund, regardless of the policy and even if they were used.
-//!
-//! A `Removal` is a validated plan to take tickets out of an order, with their refund.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;
@@ -32,7 +30,6 @@ impl Sale {
     pub(crate) fn check_take_back(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
         self.check_unleased(order)?;
         let plan = self.check_removal(order, places, Repricing::Keep)?;
-        // Also refund any amount paid above face value in a resale, and withheld money that becomes refundable.
         Ok(self.with_released(self.with_premium(plan)))
     }
 

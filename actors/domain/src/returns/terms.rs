@@ -42,7 +42,7 @@ impl Sale {
         (tiers.iter().map(with_end).collect(), with_fees)
     }
 
-    /// Returns when a tier of `policy` stops applying to a ticket, or `u64::MAX` for never.
+    /// `u64::MAX` means never.
     pub(crate) fn enforced_end_ms(&self, policy: &Policy, tier: &RefundTier, ticket: &Ticket) -> u64 {
         match policy.returns {
             None if !self.has(Feature::TicketRefundDeadlines) => u64::MAX,
@@ -111,7 +111,7 @@ impl Sale {
         inherited.or_else(held).unwrap_or(placed)
     }
 
-    /// Returns whether a postponement or cancellation entitles an order to a full refund.
+    /// A postponement or cancellation entitles an order to a full refund.
     pub fn has_full_refund(&self, order: OrderId, now_ms: u64) -> bool {
         match self.after_sale_header().status {
             EventStatus::AsPlanned => false,
@@ -125,7 +125,6 @@ impl Sale {
         }
     }
 
-    /// Returns whether its terms would refund a ticket's whole price now.
     pub fn has_free_return(&self, ticket: &Ticket, now_ms: u64) -> bool {
         let policy = self.return_policy(ticket.order);
         let (tiers, _) = policy.refund_tiers();
@@ -155,7 +154,6 @@ impl Sale {
         if places.is_empty() && removal.tickets.iter().any(|ticket| self.is_given_away(ticket.number)) {
             return Err(Rejection::TicketGivenAway);
         }
-        // Use the policy of the purchase. Only mutation tests plant the bug of using the newest one.
         let policy = if planted(Bug::PolicyNotLocked) { self.policy() } else { self.return_policy(order) };
         let (tiers, with_fees) = match &policy.returns {
             _ if has_full_refund => return Ok(removal),

@@ -23,9 +23,9 @@ impl Sale {
 
     /// If a ticket was moved to a later time slot, returns how long before its old slot that happened.
     pub(crate) fn notice_ms(&self, ticket: &Ticket) -> Option<u64> {
-        let all = &self.lineage(ticket.order)?.notices_ms;
-        let at = all.binary_search_by_key(&ticket.number.place, |(place, _)| *place);
-        Some(all.get(at.ok()?)?.1)
+        let notices = &self.lineage(ticket.order)?.notices_ms;
+        let index = notices.binary_search_by_key(&ticket.number.place, |(place, _)| *place).ok()?;
+        notices.get(index).map(|(_, notice_ms)| *notice_ms)
     }
 
     /// Returns the order that first got the discounts that this one shares.
@@ -46,7 +46,6 @@ impl Sale {
         all.filter_map(|order| Some((order, price(order)?))).filter(|(_, price)| price.origin == own.origin).collect()
     }
 
-    /// Collects the valid tickets of the related orders. Those of `except` are left out.
     fn shared_tickets(&self, order: OrderId, except: Option<OrderId>) -> PriceWithSections {
         let mut all = PriceWithSections::default();
         for (other, price) in self.related_orders(order) {
@@ -61,7 +60,7 @@ impl Sale {
         all
     }
 
-    /// Collects the purchase's tickets that would remain after the planned return `removal`.
+    /// Includes the tickets of related orders.
     pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
         let mut all = self.shared_tickets(removal.order.id, Some(removal.order.id));
         if let Some(rest) = &removal.remaining_price {
@@ -73,7 +72,6 @@ impl Sale {
 
     /// Returns the discounts that `tickets` have but no longer qualify for.
     pub(crate) fn unearned_discounts(&self, order: OrderId, tickets: PriceWithSections) -> UnearnedDiscounts {
-        // Use the price list under which the order was sold. Without discounts, nothing can be unearned.
         let priced = self.listed_price_of_order(order).filter(|_| !tickets.price.discounts.is_empty());
         priced.map(|priced| priced.price_list.list.unearned(tickets, &self.add_ons())).unwrap_or_default()
     }
@@ -92,7 +90,6 @@ impl Sale {
         lineage.map_or(0, |lineage| lineage.uncovered)
     }
 
-    /// Returns the purchase's current unearned discount.
     pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
         let mut all = self.shared_tickets(order, None);
         // If the order shares no discounts (origin 0), `all` is still empty, and only its own tickets count.
@@ -152,7 +149,6 @@ impl Sale {
         removal.uncovered = Some(shortfall.saturating_add(deferred));
     }
 
-    /// Records the amounts that a return withholds and releases.
     pub(crate) fn record_withheld(&mut self, removal: &Removal) {
         let order = removal.order.id;
         if removal.withheld > 0 {
@@ -214,7 +210,7 @@ impl Sale {
         removal
     }
 
-    /// Deducts `amount` from the order's withheld money first, and then from its retained money.
+    /// Takes from the withheld money first, and then from the retained money.
     fn release(&mut self, order: OrderId, amount: i64) {
         if amount > 0 {
             self.change_lineage(order, |lineage| {

@@ -1,10 +1,9 @@
-//! After-sale state: everything that follows a purchase. The commands in `command/service.rs` change it.
+//! After-sale state: everything that follows a purchase.
 //!
 //! Rows are never removed individually from its tables, so their order is the same on every replica and after a
 //! restore. An *envelope* is an encrypted record of personal data in the sale's vault.
 //!
-//! A *log level* is a version of the replicated log's rules. The `level_2_*` indexes serve orders from before log level
-//! 3, which recorded less about refunds and invoices.
+//! The `level_2_*` indexes serve orders from before log level 3, which recorded less about refunds and invoices.
 
 mod money;
 pub(crate) mod queries;
@@ -65,7 +64,6 @@ pub(crate) struct AfterSale {
     pub(crate) reminders: IdTable<u32>,
     /// The number of unfinished payments of each buyer.
     pub(crate) payment_tries: IdTable<u32>,
-    /// The orders that are flagged for staff to review.
     pub(crate) unusual: ChunkedVec<FlaggedOrder>,
     pub(crate) outbox: ChunkedVec<OutboxEntry>,
     /// The groups of buyers, by partner and name.
@@ -169,7 +167,7 @@ impl AfterSale {
 
     /// Returns the policy under which an order was placed.
     pub(crate) fn policy_at(&self, order: u32) -> &Arc<Policy> {
-        self.header.policies.iter().rfind(|it| it.0 <= order).map_or(&self.default_policy, |(_, policy)| policy)
+        self.header.policies.iter().rfind(|(first, _)| *first <= order).map_or(&self.default_policy, |(_, it)| it)
     }
 
     /// Appends an entry to the outbox, if the event has a destination that may want it.
@@ -180,8 +178,7 @@ impl AfterSale {
             if topic.is_level_2_invoicing() {
                 self.level_2_invoicing.insert((subject, self.outbox.len() as u32));
             }
-            let entry = OutboxEntry::new(level, at_ms, subject, topic);
-            self.outbox.push(entry);
+            self.outbox.push(OutboxEntry::new(level, at_ms, subject, topic));
         }
     }
 

@@ -11,7 +11,7 @@ use onsale_core::digest_words::rejection_words;
 use onsale_core::features::Feature;
 use onsale_core::idempotency::Lookup;
 use onsale_core::outcome::{Done, Outcome, SeatRuns};
-use onsale_core::rejection::Rejection;
+use onsale_core::rejection::{Phase, Rejection};
 
 use crate::command::{Command, CommandKind, Request, Retry, Service};
 use crate::sale::Sale;
@@ -37,9 +37,10 @@ impl Sale {
             self.run_timers(request, changes);
         }
         let first_change = changes.len();
-        let awaited_prices = self.phase == onsale_core::rejection::Phase::Announced && self.awaits_prices();
+        let was_awaiting_prices = self.phase == Phase::Announced && self.awaits_prices();
         let outcome = decide(self, request, changes);
-        if awaited_prices {
+        // Each feature that the sale uses now reacts to what the command has changed.
+        if was_awaiting_prices {
             self.open_if_overdue(changes);
         }
         if !self.protocol().orphans.is_empty() {
@@ -127,8 +128,8 @@ impl Sale {
         self.checks_passed || self.seating.is_picking()
     }
 
-    /// Returns a rolling digest of all commands, their outcomes and the totals of holds. From log level 4 on, each command
-    /// also adds the whole ledger.
+    /// Returns a rolling digest of all commands, their outcomes and the totals of holds. From log level 4 on, each
+    /// command also adds the whole ledger.
     pub fn digest(&self) -> u64 {
         self.digest
     }
@@ -190,7 +191,12 @@ impl Sale {
         }
     }
 
-    /// Builds the outcome of a successful command.
+    /// Builds the outcome of a successful command that has no seats to report.
+    pub(crate) fn done_without_seats(&self) -> Done {
+        self.done(0, SeatRuns::default())
+    }
+
+    /// Builds the outcome of a successful command. `deadline_ms` is that of its hold, or 0.
     pub(crate) fn done(&self, deadline_ms: u64, seats: SeatRuns) -> Done {
         Done { revision: self.revision, deadline_ms, seats }
     }

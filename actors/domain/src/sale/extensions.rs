@@ -1,4 +1,4 @@
-//! An actor's tables that are stored together, as one chapter of its snapshot, which is omitted while all are empty.
+//! The state of a sale's optional features. It is stored as one chapter of the snapshot, which is omitted while empty.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ pub struct Extensions {
     pub directory_entry: Option<DirectoryEntry>,
     /// `None` until a partner is first kept from selling.
     pub sellers: Option<Arc<crate::event::sellers::Sellers>>,
-    /// `None` until a partner asks for limits by inbox.
+    /// `None` until a partner asks for limits per email address.
     pub erased_buyers: Option<Arc<crate::holds::buyer_limits::ErasedBuyers>>,
     /// The generations that tickets had reached before `Feature::NewTicketNumbers`. Those keep the first number.
     pub kept_numbers: Arc<BTreeMap<TicketNumber, u16>>,

@@ -84,7 +84,6 @@ impl Sale {
         }
     }
 
-    /// Returns the complete state.
     pub fn export(&self) -> SaleState {
         self.image().state()
     }

@@ -1,4 +1,4 @@
-//! Questions that take several subjects to answer. Any subject may ask them.
+//! Queries that read the state of several subjects. Unlike other code, they may be called from any subject.
 
 use onsale_core::idempotency::RETENTION_MS;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
@@ -13,6 +13,7 @@ use crate::sale::after_sale::FundSource;
 use crate::sale::references::table::Subject;
 
 impl Sale {
+    /// Returns whether a vault entry belongs to a checkout that can no longer become an order, and so can be dropped.
     pub(crate) fn is_abandoned(&self, entry: &VaultEntry, now_ms: u64) -> bool {
         let Origin::Checkout { order, hold, .. } = entry.origin else {
             return false;
@@ -50,7 +51,6 @@ impl Sale {
             .map(|work| (work.exchange.hold, work.exchange.seller))
     }
 
-    /// Rejects an order ID that an undecided exchange has claimed.
     pub(crate) fn check_no_exchange_into(&self, order: OrderId) -> Result<(), Rejection> {
         if self.incoming_exchanges().any(|work| work.exchange.trade_in.new_order == order) {
             return Err(Rejection::OrderIdInUse);
@@ -58,7 +58,6 @@ impl Sale {
         Ok(())
     }
 
-    /// Returns whether a source of an order's money is suspended.
     pub(crate) fn is_suspended(&self, order: OrderId, source: FundSource) -> bool {
         let suspensions = &self.extensions.purchases.suspensions;
         match source {
@@ -69,7 +68,7 @@ impl Sale {
         }
     }
 
-    /// Returns whether a hold is active, or an order is placed or has been asked for.
+    /// Returns whether a hold is active, or an order is placed or is being placed.
     pub(crate) fn has_subject(&self, subject: Subject) -> bool {
         if !subject.is_order {
             return self.seating.hold(HoldId(subject.id)).is_some_and(|it| it.partner == subject.partner);
@@ -81,7 +80,6 @@ impl Sale {
             || self.is_exchange_deciding(order)
     }
 
-    /// Returns the holds that imports and exchanges have pinned.
     pub(crate) fn holds_of_imports_and_exchanges(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
         self.after_sale_header().imports.pinned_holds().chain(self.exchange_holds())
     }

@@ -18,7 +18,6 @@ use onsale_core::waiting_room::shuffle::verify;
 
 use crate::sale::Sale;
 
-/// Returns all violations.
 pub fn check(sale: &Sale) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut claim = |invariant: &'static str, holds: bool, detail: String| {
@@ -76,8 +75,7 @@ fn check_orders(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     let mut cancelled = 0;
     for (number, (id, record)) in (0..).zip(sale.orders.records()) {
         if record.sold.index() != number {
-            let detail = format!("{number} {record:?}");
-            claim("an order and its sold seats have the same index", false, detail);
+            claim("an order and its sold seats have the same index", false, format!("{number} {record:?}"));
         }
         let is_cancelled = record.state == OrderState::Cancelled;
         cancelled += usize::from(is_cancelled);
@@ -101,7 +99,7 @@ fn check_orders(sale: &Sale, claim: &mut InvariantReporter<'_>) {
 fn check_payments(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     claim(
         "each payment's stage matches its order or hold",
-        sale.payments_are_consistent(),
+        sale.orders.payments_are_valid(),
         format!("{:?}", sale.payment_counts()),
     );
 }
@@ -117,8 +115,7 @@ fn check_idempotency(sale: &Sale, claim: &mut InvariantReporter<'_>) {
     for (partner, key) in keys.chain(refused) {
         // There are many keys, so format the details only for a missing one.
         if !sale.idempotency.contains(partner, key) {
-            let detail = format!("{partner:?} {key:?}");
-            claim("a remembered key is found", false, detail);
+            claim("a remembered key is found", false, format!("{partner:?} {key:?}"));
         }
     }
     let fits = successes.len() <= sale.idempotency.success_capacity();

@@ -1,6 +1,6 @@
 //! The organiser: the state machine that owns what spans an organiser's events, or outlives them.
 //!
-//! It runs in the same host as an event, a `Sale` without seats. It thereby shares log time, idempotency keys, the audit
+//! It runs inside a `Sale` without seats, and so shares with events their log time, idempotency keys, the audit
 //! log and the vault, and everything that routes, copies or backs up a sale.
 
 use std::sync::Arc;
@@ -185,11 +185,10 @@ fn uuid(id: u128) -> String {
 }
 
 impl Sale {
-    /// Creates the actor of an organiser.
     pub fn named_organiser(name: &str, hash_seed: u64) -> Result<Sale, VenueError> {
-        let mut host = Sale::new(&Venue::default(), SaleRules::default(), hash_seed, Feature::Organisers.level())?;
-        host.extensions.organiser = Some(Arc::new(Organiser::new(name)));
-        Ok(host)
+        let mut sale = Sale::new(&Venue::default(), SaleRules::default(), hash_seed, Feature::Organisers.level())?;
+        sale.extensions.organiser = Some(Arc::new(Organiser::new(name)));
+        Ok(sale)
     }
 
     pub fn organiser(&self) -> Option<&Organiser> {

@@ -1,5 +1,5 @@
-//! What later subjects do when something happens in an earlier one, in the order of their effects. Any subject may call
-//! these. `apply` lists what follows every command.
+//! The hooks through which an earlier subject triggers work in later ones, which it may not call directly. `apply`
+//! lists the work that follows every command.
 
 mod charge;
 
@@ -58,7 +58,6 @@ impl Sale {
         self.forget_late_part(order);
     }
 
-    /// The time for which a payment is awaited has changed.
     pub(crate) fn on_payment_wait_changed(&mut self, order: OrderId) {
         self.announce_basket_payment(order);
     }
@@ -73,7 +72,6 @@ impl Sale {
         self.end_refunded_season(order, season, changes)
     }
 
-    /// This event has sold its part of a basket.
     pub(crate) fn on_basket_part_sold(&mut self, changes: &mut Vec<Change>) {
         self.retry_lost_trade_ins(changes);
     }

@@ -1,8 +1,9 @@
-//! Partners' own references, which replace idempotency keys and name orders.
+//! Lets a partner identify a call by a *reference* of its own choosing, which replaces the idempotency key and later
+//! finds the order.
 //!
-//! The node that is called derives a key from the reference, and puts the text where a record has its principal. Such a
-//! call bypasses the idempotency table, whose entries expire. Its success is stored with its *subject*, a hold or an
-//! order, and a hold passes its calls on to its order. Rejections are not stored.
+//! The node that is called derives a key from the reference, and stores the text in the command record's field for the
+//! audit principal. Such a call bypasses the idempotency table, whose entries expire. Its success is stored with its
+//! `Subject`, a hold or an order, and a hold passes its calls on to its order. Rejections are not stored.
 
 pub mod attempt;
 pub(crate) mod table;
@@ -29,6 +30,8 @@ use crate::sale::Sale;
 pub const MARKER: u8 = 0;
 /// A subject with this many calls accepts only those that return seats, whose number is bounded anyway.
 const CALLS_MAX: usize = 1_024;
+/// The position of the timestamp in an idempotency key.
+const KEY_TIME_SHIFT: u32 = 80;
 
 /// Returns the reference that a record has in place of a principal.
 pub fn parse(principal: &[u8]) -> Option<&str> {
@@ -47,22 +50,24 @@ pub fn applies_to(command: &Command<'_>) -> bool {
 
 /// Returns a command's subject, and whether the command creates it.
 fn subject_of(partner: PartnerId, command: &Command<'_>) -> Option<(Subject, bool)> {
-    let of_hold = |id: &HoldId, creates| Some((Subject::hold(partner, *id), creates));
-    let of_order = |id: &OrderId, creates| Some((Subject::order(partner, *id), creates));
+    let new_hold = |id: &HoldId| Some((Subject::hold(partner, *id), true));
+    let of_hold = |id: &HoldId| Some((Subject::hold(partner, *id), false));
+    let new_order = |id: &OrderId| Some((Subject::order(partner, *id), true));
+    let of_order = |id: &OrderId| Some((Subject::order(partner, *id), false));
     match command {
-        Command::PlaceHold(it) => of_hold(&it.hold, true),
-        Command::ChangeHold(it) => of_hold(&it.hold, false),
+        Command::PlaceHold(it) => new_hold(&it.hold),
+        Command::ChangeHold(it) => of_hold(&it.hold),
         Command::ExtendHold { hold, .. } | Command::ReleaseHold { hold } | Command::ReleaseSeats { hold, .. } => {
-            of_hold(hold, false)
+            of_hold(hold)
         }
-        Command::ConfirmHold { order, .. } | Command::StartPayment { order, .. } => of_order(order, true),
-        Command::CancelOrder { order } | Command::ReissueTicket { order, .. } => of_order(order, false),
+        Command::ConfirmHold { order, .. } | Command::StartPayment { order, .. } => new_order(order),
+        Command::CancelOrder { order } | Command::ReissueTicket { order, .. } => of_order(order),
         Command::Service(service) => match &**service {
-            Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } => of_hold(hold, true),
-            Service::MakeDeal { ask } => of_order(&ask.order, true),
-            Service::PayBasket { basket, .. } => of_order(&basket.order, true),
-            Service::RequestExchange { exchange, .. } => of_order(&exchange.trade_in.new_order, true),
-            Service::BuySeason { order, .. } | Service::PaySeason { order, .. } => of_order(order, true),
+            Service::HoldAddOns { hold, .. } | Service::HoldRenewal { hold, .. } => new_hold(hold),
+            Service::MakeDeal { params } => new_order(&params.order),
+            Service::PayBasket { basket, .. } => new_order(&basket.order),
+            Service::RequestExchange { exchange, .. } => new_order(&exchange.trade_in.new_order),
+            Service::BuySeason { order, .. } | Service::PaySeason { order, .. } => new_order(order),
             Service::AcceptGift { order, .. }
             | Service::CancelSeason { order, .. }
             | Service::DescribeBuyer { order, .. }
@@ -76,7 +81,7 @@ fn subject_of(partner: PartnerId, command: &Command<'_>) -> Option<(Subject, boo
             | Service::OfferTicket { order, .. }
             | Service::ReturnTickets { order, .. }
             | Service::SendTicket { order, .. }
-            | Service::SetAnswers { order, .. } => of_order(order, false),
+            | Service::SetAnswers { order, .. } => of_order(order),
             _ => None,
         },
         _ => None,
@@ -123,7 +128,7 @@ impl Sale {
             return None;
         }
         // A derived key has no real timestamp, and must not count as expired.
-        request.key.0 = u128::from(now_ms) << 80;
+        request.key.0 = u128::from(now_ms) << KEY_TIME_SHIFT;
         self.early_rejection(&request, now_ms)
     }
 
@@ -137,7 +142,6 @@ impl Sale {
         self.order_references(order).next()
     }
 
-    /// Returns the references by which an order can be found.
     pub fn order_references(&self, order: OrderId) -> impl Iterator<Item = &str> {
         let entry =
             self.references().and_then(|table| table.entry(Subject::order(self.orders.get(order)?.partner, order)));
@@ -187,7 +191,7 @@ impl Sale {
         self.extensions.references.as_deref()
     }
 
-    /// Returns the outcome of a call that must not be executed.
+    /// Answers a retry, a reused reference, or a call beyond `CALLS_MAX`. Returns `None` if the call must be executed.
     fn answer_by_reference(&self, request: &Request<'_>, subject: Subject, creates: bool) -> Option<Outcome> {
         use CommandKind::*;
         let table = self.references()?;
@@ -211,7 +215,7 @@ impl Sale {
         subject.is_order && self.orders.get(OrderId(subject.id)).is_some()
     }
 
-    /// Follows the changes of any command, because a payment or a call with a key can place the order.
+    /// Updates the references after any command, because a payment or a call without one can place the order.
     #[inline(never)]
     pub(crate) fn follow_references(&mut self, request: &Request<'_>, changes: &[Change]) {
         let Some(table) = &mut self.extensions.references else {

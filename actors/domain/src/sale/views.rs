@@ -2,6 +2,7 @@
 
 use onsale_core::change::SeatState;
 use onsale_core::hold::Hold;
+use onsale_core::idempotency::Lookup;
 use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
 use onsale_core::order::Order;
 use onsale_core::orders::OrderRecord;
@@ -33,7 +34,6 @@ pub struct Counts {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HoldLookup {
     Held(Hold),
-    /// The hold became this order.
     Ordered(Order),
     /// The hold has ended or is unknown, as the rejection explains.
     Gone(Rejection),
@@ -163,12 +163,11 @@ impl Sale {
     /// Returns why a new idempotency key would be rejected at `now_ms`.
     pub fn key_rejection(&self, partner: PartnerId, key: IdempotencyKey, now_ms: u64) -> Option<Rejection> {
         match self.idempotency.lookup(partner, key, 0, now_ms) {
-            onsale_core::idempotency::Lookup::Refused(rejection) => Some(rejection),
+            Lookup::Refused(rejection) => Some(rejection),
             _ => None,
         }
     }
 
-    /// Returns whether the outcome of the request with this key is still cached.
     pub fn has_cached_outcome(&self, partner: PartnerId, key: IdempotencyKey) -> bool {
         self.idempotency.contains(partner, key)
     }

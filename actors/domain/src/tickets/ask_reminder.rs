@@ -1,7 +1,6 @@
 //! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `fingerprint` is a hash of all its contents.
+//! The contact is encrypted, so it is compared by keyed hashes: `tags` of single fields, and a `fingerprint` of all.
 
 use std::sync::Arc;
 
@@ -43,9 +42,7 @@ impl Sale {
         check_len(self.after_sale.reminders.len(), ROWS_MAX)?;
         // Update an earlier subscription in place. A new one is keyed by the next envelope number.
         let row = match self.earlier_reminder(partner, contact) {
-            Some((_, existing)) if existing.fingerprint == contact.fingerprint => {
-                return success();
-            }
+            Some((_, existing)) if existing.fingerprint == contact.fingerprint => return success(),
             Some((row, _)) => row,
             None => self.vault.total_stored().into(),
         };

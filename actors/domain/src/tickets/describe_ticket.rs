@@ -3,8 +3,8 @@
 //! The name can be set only once. Changing the holder needs `GiveTicket`, even after an erasure. The same holder may
 //! add a data-subject ID, and may add a document number once. An empty medium unbinds a lost one.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `fingerprint` is a hash of all its contents. A ticket's *place* is its index in its order.
+//! Encrypted holders are compared by keyed hashes: `tags` of single fields (0 if absent), and a `fingerprint` of all.
+//! A ticket's `place` is its index in its order.
 
 use std::sync::Arc;
 
@@ -35,8 +35,7 @@ impl Sale {
         place: u16,
         details: TicketDetails<'_>,
     ) -> CommandResult {
-        let number = self.ticket_of(order, place).ok().map(|it| it.number);
-        let unnamed = number.filter(|number| self.holder(*number).is_none());
+        let unnamed = self.ticket_of(order, place).ok().map(|it| it.number).filter(|it| self.holder(*it).is_none());
         let done = self.describe_ticket(partner, order, place, details)?;
         // Send the newly named ticket to its gift recipient, or else to the buyer.
         if let Some(number) = unnamed.filter(|_| self.has(Feature::TicketNotifications) && details.holder.is_some()) {
@@ -57,7 +56,9 @@ impl Sale {
         TicketDetails { holder, medium, by_staff }: TicketDetails<'_>,
     ) -> CommandResult {
         check_texts(medium)?;
-        holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
+        if let Some(holder) = holder {
+            self.vault.check_holder(holder)?;
+        }
         self.orders.check_paid(order, partner)?;
         let ticket = self.ticket_of(order, place)?;
         let number = ticket.number;
@@ -70,7 +71,9 @@ impl Sale {
         }
         // An unchanged holder is not stored again.
         let holder = holder.filter(|new| current.is_none_or(|old| old.fingerprint != new.fingerprint));
-        holder.map_or(Ok(()), |holder| self.check_document(&ticket, holder))?;
+        if let Some(holder) = holder {
+            self.check_document(&ticket, holder)?;
+        }
         // A wristband or card can belong to only one ticket.
         let bound = medium
             .and_then(|id| self.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default()).next());

@@ -1,8 +1,4 @@
-//! `DescribeVisitor`: stores a waiting-room visitor's contact details, to notify them when they are admitted.
-//!
-//! A visitor's `turn` is their state in the waiting room. An *envelope* is an encrypted record of personal data in the
-//! sale's vault. Its `tags` are keyed hashes of single fields (0 if absent), and `fingerprint` is a hash of all its
-//! contents.
+//! `DescribeVisitor`: stores a waiting-room visitor's encrypted contact details, to notify them when they are admitted.
 
 use std::sync::Arc;
 
@@ -27,25 +23,25 @@ impl Sale {
         if status.partner != partner {
             return Err(Rejection::VisitorOfAnotherPartner);
         }
-        // A visitor is waitlisted if too few tickets are on sale for their party. One who has finished needs no
-        // message.
         let is_waitlisted = match status.turn {
             QueueState::Lobby | QueueState::Admitted { .. } => false,
-            QueueState::Waiting { .. } => self.tickets_for_visitors(self.now_ms).0 < u32::from(status.party),
+            QueueState::Waiting { .. } => {
+                let (available, _later) = self.tickets_for_visitors(self.now_ms);
+                available < u32::from(status.party)
+            }
+            // A visitor who has finished needs no message.
             QueueState::Served | QueueState::Expired | QueueState::Left | QueueState::Removed { .. } => {
                 return success();
             }
         };
         let number = status.number;
-        let existing = self.vault.visitor(number);
-        if existing.is_some_and(|it| it.envelope.fingerprint == contact.fingerprint) {
+        if self.vault.visitor(number).is_some_and(|it| it.envelope.fingerprint == contact.fingerprint) {
             return success();
         }
 
         self.checks_passed = true;
         self.vault.remove_visitor(number);
-        let origin = Origin::Visitor { number, is_waitlisted };
-        self.store_envelope(partner, origin, contact);
+        self.store_envelope(partner, Origin::Visitor { number, is_waitlisted }, contact);
         if let QueueState::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);
         }

@@ -1,8 +1,7 @@
-//! Notifications for guests, who have no order of their own: recipients of gifts, visitors of the waiting room, and
-//! buyers whose payment is slow.
+//! Finds and corrects the addressee of a notification for a *guest*, a person without an order of their own: the
+//! recipient of a gift, a waiting-room visitor, or a buyer whose payment is pending.
 //!
-//! An outbox entry's `subject` is the number of an order or a visitor. `place` is a ticket's index in its order. The
-//! *vault* stores personal data in encrypted *envelopes*.
+//! An outbox entry's `subject` is the number of an order or a visitor. `place` is a ticket's index in its order.
 
 use std::sync::Arc;
 
@@ -15,38 +14,39 @@ use crate::orders::vault::{Envelope, VaultEntry};
 use crate::sale::Sale;
 
 impl Sale {
-    /// Returns the contact that an entry for a guest goes to, or `None` if it was erased or the message is outdated.
+    /// Returns the addressee's contact, or `None` if it was erased or the message is outdated.
     pub fn guest(&self, entry: OutboxEntry) -> Option<&VaultEntry> {
-        let order = entry.subject;
-        let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
-        let place = match entry.topic {
+        let ticket_at = |place| TicketNumber { order: entry.subject, place };
+        match entry.topic {
             OutboxTopic::Admitted { until_ms }
             | OutboxTopic::AvailableAgain { until_ms }
-            | OutboxTopic::ResaleReserved { until_ms } => {
-                let contact = self.vault.visitor(entry.subject);
-                return contact.filter(|_| self.now_ms < until_ms);
+            | OutboxTopic::ResaleReserved { until_ms }
+                if self.now_ms < until_ms =>
+            {
+                self.vault.visitor(entry.subject)
             }
-            OutboxTopic::WaitlistJoined => return self.vault.visitor(entry.subject),
-            // The generation rises when the ticket's code is reissued, which makes this message outdated.
-            OutboxTopic::Given { place, generation } if ticket(place)?.generation == generation => {
-                if let Some(invitee) = self.invitee(TicketNumber { order, place }) {
-                    return Some(invitee);
-                }
-                place
+            OutboxTopic::WaitlistJoined => self.vault.visitor(entry.subject),
+            // Reissuing the ticket's code raises its generation, which outdates the message.
+            OutboxTopic::Given { place, generation }
+                if self.ticket(ticket_at(place)).ok()?.generation == generation =>
+            {
+                self.invitee(ticket_at(place)).or_else(|| self.recipient(ticket_at(place)))
             }
-            OutboxTopic::GiftMoved { place } if ticket(place).is_some() => place,
-            OutboxTopic::GiftCancelled { place } => place,
+            OutboxTopic::GiftMoved { place } if self.ticket(ticket_at(place)).is_ok() => {
+                self.recipient(ticket_at(place))
+            }
+            OutboxTopic::GiftCancelled { place } => self.recipient(ticket_at(place)),
             OutboxTopic::GiftCameBack { .. } => {
-                return self.vault.get(self.after_sale_record(self.nth_order(order)?)?.contact?);
+                let givers_order = self.nth_order(entry.subject)?;
+                self.vault.get(self.after_sale_record(givers_order)?.contact?)
             }
-            OutboxTopic::GiftPassedOn { contact, .. } => return self.vault.get(contact),
-            OutboxTopic::SlowPayment { .. } => return Some(self.slow_payer(entry)?.1),
-            _ => return None,
-        };
-        self.recipient(TicketNumber { order, place })
+            OutboxTopic::GiftPassedOn { contact, .. } => self.vault.get(contact),
+            OutboxTopic::SlowPayment { .. } => self.slow_payer(entry).map(|(_, contact)| contact),
+            _ => None,
+        }
     }
 
-    /// Replaces the contact that an entry for a guest goes to, without adding a message.
+    /// Replaces the addressee's contact, without adding a message.
     pub(crate) fn correct_guest(&mut self, entry: OutboxEntry, contact: &Arc<Envelope>) -> Result<(), Rejection> {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
         if matches!(entry.topic, OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }) {
@@ -75,27 +75,22 @@ impl Sale {
         Ok(())
     }
 
-    /// Returns the contact of the person to whom a ticket was given.
+    /// Returns the contact of the person to whom a ticket was given, once they have accepted it.
     pub fn recipient(&self, ticket: TicketNumber) -> Option<&VaultEntry> {
-        let contact = self.vault.get(self.ticket_record(ticket)?.recipient?);
-        contact.filter(|_| self.invitee(ticket).is_none())
+        self.vault.get(self.ticket_record(ticket)?.recipient?).filter(|_| self.invitee(ticket).is_none())
     }
 
-    /// Sends a ticket's current code to its recipient, unless the ticket is offered for resale. An invitee gets the
-    /// invitation instead.
+    /// Sends an invitee the invitation, or a recipient the ticket's current code unless it is offered for resale.
     pub(crate) fn send_gift(&mut self, number: TicketNumber) {
-        let record = self.ticket_record(number);
-        let has_code = record.is_some_and(|record| record.offer.is_none());
-        if (self.invitee(number).is_some() || has_code && self.recipient(number).is_some())
-            && let Ok(Ticket { order, generation, .. }) = self.ticket(number)
-        {
+        let is_off_resale = self.ticket_record(number).is_some_and(|record| record.offer.is_none());
+        let has_addressee = self.invitee(number).is_some() || (is_off_resale && self.recipient(number).is_some());
+        if has_addressee && let Ok(Ticket { order, generation, .. }) = self.ticket(number) {
             self.notify(order, OutboxTopic::Given { place: number.place, generation });
         }
     }
 
-    /// Notifies each recipient of an order's tickets.
-    pub(crate) fn notify_recipients(&mut self, order: OrderId, topic: fn(u16) -> OutboxTopic) {
-        for ticket in self.tickets(order).unwrap_or_default() {
+    pub(crate) fn notify_recipients(&mut self, order: OrderId, tickets: &[Ticket], topic: fn(u16) -> OutboxTopic) {
+        for ticket in tickets {
             if self.recipient(ticket.number).is_some() {
                 self.notify(order, topic(ticket.number.place));
             }

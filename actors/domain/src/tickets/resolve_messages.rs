@@ -1,7 +1,7 @@
 //! `ResolveMessages`: staff resend or dismiss one undelivered message, or all that have failed.
 //!
 //! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
-//! outbox. A *guest* is a recipient other than the order's buyer, such as the recipient of a gift.
+//! outbox. A *guest* is an addressee without an order, such as the recipient of a gift.
 
 use std::sync::Arc;
 
@@ -64,12 +64,16 @@ impl Sale {
     /// Replaces an order's contact without adding a message. An erased contact is not brought back.
     fn correct_contact(&mut self, order: OrderId, contact: &Arc<Envelope>) -> Result<(), Rejection> {
         self.vault.check_new(contact)?;
-        let old = self.after_sale_record(order).and_then(|record| record.contact);
-        let entry = old.and_then(|number| self.vault.get(number)).ok_or(Rejection::UnknownOrder)?;
+        let number = self.after_sale_record(order).and_then(|record| record.contact);
+        self.replace_contact(order, number.ok_or(Rejection::UnknownOrder)?, contact)
+    }
+
+    pub(crate) fn replace_contact(&mut self, order: OrderId, old: u32, new: &Arc<Envelope>) -> Result<(), Rejection> {
+        let entry = self.vault.get(old).ok_or(Rejection::UnknownOrder)?;
         let corrected = VaultEntry {
             by_staff: entry.by_staff,
-            replaces: old,
-            ..VaultEntry::new(entry.partner, Origin::Order { order }, contact, self.now_ms)
+            replaces: Some(old),
+            ..VaultEntry::new(entry.partner, Origin::Order { order }, new, self.now_ms)
         };
 
         self.checks_passed = true;

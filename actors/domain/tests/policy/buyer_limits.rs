@@ -13,7 +13,7 @@ use onsale_domain::command::{Command, Service};
 use onsale_domain::customers::Correction;
 use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
 use onsale_domain::holds::buyer_limits::BuyerCheck::{ReplaceUnpaid, Unverified, Verified};
-use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::holds::buyer_limits::{BuyerCheck, EmailTags};
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::payments::PaymentNote;
 
@@ -170,7 +170,7 @@ fn concurrent_resales_stay_within_the_limit() {
         let (deal, payer) = (Deal::Resale { ticket, price: 1_000 }, Payer::Provider { provider: charge().provider });
         MakeDeal { order, hold: HoldId(order.0), buyer: BuyerId(order.0), deal, payer }
     });
-    let results = deals.map(|ask| shop.apply(Service::MakeDeal { ask }));
+    let results = deals.map(|ask| shop.apply(Service::MakeDeal { params: ask }));
     assert_eq!(results, [Ok(()), Err(LimitPerBuyer { limit: 1, already: 1 })]);
 }
 
@@ -213,10 +213,10 @@ fn correction_counts_against_both_addresses() {
 fn used_discount_is_dropped_from_the_next_order() {
     let shop = &mut shop(0, "rule = { id = 'first', kind = 'percent', off = 50, uses_per_buyer = 1 }");
     let first = buy(shop, 1, "ada", Unverified).unwrap();
-    let (hold, inbox) = (hold(shop, 1), Inbox::from(&contact("ada").tags));
+    let (hold, email) = (hold(shop, 1), EmailTags::from(&contact("ada").tags));
     assert_eq!(describe(shop, hold, "ada", Unverified, CARD), Err(AddressUnverified));
     assert_eq!(describe(shop, hold, "ada", Verified, CARD), Err(DiscountUsed));
-    shop.run(Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() });
+    shop.run(Service::DropUsedDiscounts { hold, email, used_elsewhere: Vec::new() });
     describe(shop, hold, "ada", Verified, CARD).unwrap();
     let second = start(shop, hold, CARD).unwrap();
     assert_eq!([first, second].map(|it| shop.sale.payment(it).unwrap().money.amount), [500, 1_000]);

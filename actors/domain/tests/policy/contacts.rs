@@ -147,7 +147,7 @@ fn exchange_takes_a_new_contact_but_no_new_holder() {
     let (order, provider) = (OrderId(hold.0), charge().provider);
     let deal = Deal::Exchange { old, places: Vec::new() };
     let ask = MakeDeal { order, hold, buyer: BuyerId(1), deal, payer: Payer::Provider { provider } };
-    shop.run(Service::MakeDeal { ask });
+    shop.run(Service::MakeDeal { params: ask });
     shop.pay(order);
     assert_eq!(shop.sale.contact(order), Some(&email("Bob")));
     assert_eq!(shop.sale.holder(TicketNumber { order: 1, place: 0 }), Some(&named("Ada")));

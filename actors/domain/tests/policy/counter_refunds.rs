@@ -77,7 +77,7 @@ fn refund(shop: &mut Shop, order: OrderId, places: &[u16], terms: RefundTerms, a
         note: envelope(),
         tender: Tender::default(),
     };
-    shop.apply(Service::RefundAtCounter { ask: Box::new(ask) })
+    shop.apply(Service::RefundAtCounter { params: Box::new(ask) })
 }
 
 /// Exchanges an order's first ticket for one in `section`. `is_overridden` waives the policy, and `difference` is what
@@ -102,7 +102,7 @@ fn exchange(
         note: envelope(),
         tender: Tender::default(),
     };
-    shop.apply(Service::ExchangeAtCounter { ask: Box::new(ask) }).map(|()| new_order)
+    shop.apply(Service::ExchangeAtCounter { params: Box::new(ask) }).map(|()| new_order)
 }
 
 /// Applies a step twice, because the coordinator may retry it.

@@ -47,7 +47,7 @@ fn make_deal(shop: &mut Shop, deal: Deal, hold: Option<HoldId>) -> Result<OrderI
     let order = OrderId(shop.next_id());
     let payer = Payer::Partner { reference: charge().reference, most: i64::MAX };
     let ask = MakeDeal { order, hold: hold.unwrap_or(HoldId(order.0)), buyer: BuyerId(1), deal, payer };
-    shop.apply(Service::MakeDeal { ask }).map(|()| order)
+    shop.apply(Service::MakeDeal { params: ask }).map(|()| order)
 }
 
 /// Exchanges the ticket at index `place` of the order `old` by naming the new seat.

@@ -151,7 +151,7 @@ fn reseller_is_asked_only_for_the_refunds_that_the_ledger_credits_to_it() {
             note: None,
             tender: Tender { defers_refund, ..Tender::default() },
         });
-        shop.run(Service::RefundAtCounter { ask });
+        shop.run(Service::RefundAtCounter { params: ask });
         assert_eq!(shop.sale.refunded_by_partner(order), asked);
         assert_eq!(balance(&shop, Account::Partner { partner: PARTNER }), 30_000 - asked);
     }

@@ -141,7 +141,9 @@ impl Case {
         let seats = vec![SeatRun { section: 0, count: 1, first: 0 }];
         let deal = |deal: Deal| {
             let hold = if deal.has_hold() { hold } else { HoldId(900) };
-            Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BUYER, deal, payer: Payer::Provider { provider } } }
+            Service::MakeDeal {
+                params: MakeDeal { order, hold, buyer: BUYER, deal, payer: Payer::Provider { provider } },
+            }
         };
         let (sale, now_ms, channel) = (&self.shop.sale, self.shop.now_ms, ChannelId(1));
         let service = match name {

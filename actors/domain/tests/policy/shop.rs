@@ -182,7 +182,8 @@ impl Shop {
         let hold = if deal.has_hold() { self.hold(section, 1, "") } else { HoldId(self.next_id()) };
         let order = OrderId(self.next_id());
         let payer = Payer::Provider { provider: charge().provider };
-        self.apply(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(2), deal, payer } }).map(|()| order)
+        self.apply(Service::MakeDeal { params: MakeDeal { order, hold, buyer: BuyerId(2), deal, payer } })
+            .map(|()| order)
     }
 
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.

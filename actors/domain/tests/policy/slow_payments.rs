@@ -276,7 +276,7 @@ fn voucher_is_reserved_while_the_rest_is_awaited() {
         shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
         let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
         let payer = Payer::Provider { provider: short_string(TRANSFER) };
-        shop.run(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
+        shop.run(Service::MakeDeal { params: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
         assert_eq!(shop.deal(deal, 0), Err(Rejection::UnknownVoucher));
         shop.run(Service::RecordTransfer { reference: "more".into(), transfer, amount: 100 });
         if is_paid {
@@ -377,7 +377,7 @@ fn slow_methods_are_not_offered_for_deals_or_shortly_before_the_event() {
     let (order, provider) = (OrderId(shop.next_id()), short_string(TRANSFER));
     let deal = Deal::Exchange { old, places: Vec::new() };
     let ask = MakeDeal { order, hold, buyer: BuyerId(1), deal, payer: Payer::Provider { provider } };
-    assert_eq!(shop.apply(Service::MakeDeal { ask }).err(), refused);
+    assert_eq!(shop.apply(Service::MakeDeal { params: ask }).err(), refused);
     let season = Service::PaySeason {
         hold: shop.hold(0, 1, ""),
         order,

@@ -259,7 +259,7 @@ impl TestEvent {
             deal,
             payer: Payer::Partner { reference: PaymentReference::new(b"cash").unwrap(), most: i64::MAX },
         };
-        self.apply(Service::MakeDeal { ask }).map(|_| order)
+        self.apply(Service::MakeDeal { params: ask }).map(|_| order)
     }
 
     /// Scans the nth ticket of an order at a gate, and returns whether it is admitted.

@@ -37,7 +37,7 @@ fn digest_after_a_command(mut sale: Sale, level: u32) -> u64 {
     let request = Request {
         partner: PartnerId(1),
         channel: ChannelId(3),
-        key: IdempotencyKey(0),
+        key: IdempotencyKey::NONE,
         hash: 0,
         command: Command::ExpireHolds,
     };

@@ -1,6 +1,7 @@
 //! Encodes the purchase options that follow a hold's lines from log level 2: ticket types, promo codes, a trip and a
 //! maximum total. A *word* is a `ShortString`, encoded as a length byte and its text.
 
+use bytes::BufMut as _;
 use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
 
 use super::Malformed;
@@ -24,7 +25,7 @@ pub(super) fn encode(options: &PurchaseOptions, out: &mut Vec<u8>) -> Result<(),
     }
     out.push(total_max.map_or(0, |_| HAS_TOTAL_MAX) | trip.map_or(0, |_| HAS_TRIP));
     if let Some(max) = total_max {
-        out.extend_from_slice(&max.to_le_bytes());
+        out.put_i64_le(*max);
     }
     if let Some((from, to)) = trip {
         put_word(from, out);
@@ -36,7 +37,7 @@ pub(super) fn encode(options: &PurchaseOptions, out: &mut Vec<u8>) -> Result<(),
     out.push(tickets.len() as u8);
     for TicketChoice { kind, count } in tickets {
         put_word(kind, out);
-        out.extend_from_slice(&count.to_le_bytes());
+        out.put_u16_le(*count);
     }
     Ok(())
 }
@@ -52,14 +53,8 @@ pub(super) fn decode(fields: &mut FieldReader<'_>, options: &mut PurchaseOptions
     options.tickets.clear();
     options.codes.clear();
     let flags = fields.u8().filter(|flags| flags & !(HAS_TOTAL_MAX | HAS_TRIP) == 0)?;
-    options.total_max = match flags & HAS_TOTAL_MAX {
-        0 => None,
-        _ => Some(fields.u64()? as i64),
-    };
-    options.trip = match flags & HAS_TRIP {
-        0 => None,
-        _ => Some((word(fields)?, word(fields)?)),
-    };
+    options.total_max = if flags & HAS_TOTAL_MAX != 0 { Some(fields.u64()? as i64) } else { None };
+    options.trip = if flags & HAS_TRIP != 0 { Some((word(fields)?, word(fields)?)) } else { None };
     options.member = word(fields)?;
     for _ in 0..in_bounds(fields.u8()?, CODES_MAX)? {
         options.codes.push(word(fields)?);

@@ -3,6 +3,7 @@
 //! A charge's `is_open` says whether the provider may still collect more. A refund has an attempt `number`, and
 //! `is_done` if that attempt succeeded.
 
+use bytes::BufMut as _;
 use onsale_core::ids::{HoldId, OrderId};
 use onsale_core::orders::{ChargeName, Money};
 use onsale_core::payment_reference::PaymentReference;
@@ -14,28 +15,28 @@ use crate::codec::FieldReader;
 pub(super) fn encode(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
         Command::StartPayment { hold, order, provider } => {
-            out.extend_from_slice(&hold.0.to_be_bytes());
-            out.extend_from_slice(&order.0.to_be_bytes());
+            out.put_u128(hold.0);
+            out.put_u128(order.0);
             put_word(provider, out);
         }
         Command::RecordCharge { order, charge, money, is_open } => {
-            out.extend_from_slice(&order.0.to_be_bytes());
+            out.put_u128(order.0);
             put_money(money, out);
             out.push(u8::from(*is_open));
             put_charge(charge, out);
         }
         Command::RecordRefund { order, charge, number, is_done } => {
-            out.extend_from_slice(&order.0.to_be_bytes());
-            out.extend_from_slice(&number.to_le_bytes());
+            out.put_u128(order.0);
+            out.put_u16_le(*number);
             out.push(u8::from(*is_done));
             put_charge(charge, out);
         }
         Command::ClosePayment { order, provider } => {
-            out.extend_from_slice(&order.0.to_be_bytes());
+            out.put_u128(order.0);
             put_word(provider, out);
         }
         Command::RefundCharge { order, reference } => {
-            out.extend_from_slice(&order.0.to_be_bytes());
+            out.put_u128(order.0);
             put_reference(reference, out);
         }
         // The parent module encodes all other commands.
@@ -88,11 +89,11 @@ pub(in crate::codec) fn flag(fields: &mut FieldReader<'_>) -> Option<bool> {
 
 pub(in crate::codec) fn put_money(Money { currency, amount }: &Money, out: &mut Vec<u8>) {
     out.extend_from_slice(currency);
-    out.extend_from_slice(&amount.to_le_bytes());
+    out.put_i64_le(*amount);
 }
 
 pub(in crate::codec) fn money(fields: &mut FieldReader<'_>) -> Option<Money> {
-    Some(Money { currency: fields.take(3)?.try_into().ok()?, amount: fields.u64()? as i64 })
+    Some(Money { currency: fields.array()?, amount: fields.u64()? as i64 })
 }
 
 pub(in crate::codec) fn put_reference(reference: &PaymentReference, out: &mut Vec<u8>) {

@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use bytes::BufMut as _;
 use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
 use onsale_core::ids::{BuyerId, HoldId, SeatRef};
 use onsale_core::waiting_room::Token;
@@ -34,18 +35,18 @@ const CATEGORY_ANY: u16 = u16::MAX;
 pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<(), Malformed> {
     let PlaceHold { hold, buyer, ttl_ms, lines, mut seats, mut sections, token, options } = *place_hold;
     if let Some(Token { ends_ms, tickets }) = token {
-        out.extend_from_slice(&ends_ms.to_le_bytes());
-        out.extend_from_slice(&tickets.to_le_bytes());
+        out.put_u64_le(ends_ms);
+        out.put_u16_le(tickets);
     }
-    out.extend_from_slice(&hold.0.to_be_bytes());
-    out.extend_from_slice(&buyer.0.to_be_bytes());
-    out.extend_from_slice(&(ttl_ms / 1000).to_le_bytes());
+    out.put_u128(hold.0);
+    out.put_u128(buyer.0);
+    out.put_u32_le(ttl_ms / 1000);
     out.push(u8::try_from(lines.len()).map_err(|_| Malformed)?);
     for line in lines {
         match *line {
             HoldLine::Seats { count } => {
                 out.push(LINE_SEATS);
-                out.extend_from_slice(&count.to_le_bytes());
+                out.put_u16_le(count);
                 let (line_seats, rest) = seats.split_at_checked(usize::from(count)).ok_or(Malformed)?;
                 line_seats.iter().for_each(|seat| put_seat(*seat, out));
                 seats = rest;
@@ -60,18 +61,18 @@ pub(super) fn encode(place_hold: &PlaceHold<'_>, out: &mut Vec<u8>) -> Result<()
                     | if split { BEST_SPLIT } else { 0 }
                     | if or_cheaper { BEST_OR_CHEAPER } else { 0 };
                 out.push(LINE_BEST);
-                out.extend_from_slice(&quantity.to_le_bytes());
-                out.extend_from_slice(&category.to_le_bytes());
+                out.put_u16_le(quantity);
+                out.put_u16_le(category);
                 out.push(flags);
                 out.push(u8::try_from(section_count).map_err(|_| Malformed)?);
                 let (line_sections, rest) = sections.split_at_checked(usize::from(section_count)).ok_or(Malformed)?;
-                line_sections.iter().for_each(|section| out.extend_from_slice(&section.to_le_bytes()));
+                line_sections.iter().for_each(|section| out.put_u16_le(*section));
                 sections = rest;
             }
             HoldLine::General { section, quantity } => {
                 out.push(LINE_GENERAL);
-                out.extend_from_slice(&section.to_le_bytes());
-                out.extend_from_slice(&quantity.to_le_bytes());
+                out.put_u16_le(section);
+                out.put_u16_le(quantity);
             }
         }
     }

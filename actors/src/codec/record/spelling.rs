@@ -2,13 +2,12 @@
 //!
 //! The leader replaces a typed name such as "cafe" with the sale's own spelling before it logs the command. The trailer
 //! holds any candidate voucher keys (16 bytes each), the original request's hash, and the number of keys. An audit
-//! *principal*, the person who issued the command, may follow it. Bytes 0-1 of the record are its length, and byte 3
-//! has the flags for both trailers.
+//! *principal*, the person who issued the command, may follow it.
 
 use onsale_core::features::Feature;
 use onsale_domain::command::Request;
 
-use super::{HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal};
+use super::{FLAGS_AT, HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal};
 use crate::codec::command::encode_body;
 
 /// The log level from which a record may have the trailer.
@@ -25,7 +24,7 @@ impl<'a> NormalizationTrailer<'a> {
     /// Returns the trailer of a whole record, if it has one.
     #[cold]
     pub fn of(record: &'a [u8]) -> Option<NormalizationTrailer<'a>> {
-        let flags = record.get(3).filter(|flags| *flags & HAS_NORMALIZATION != 0)?;
+        let flags = record.get(FLAGS_AT).filter(|flags| *flags & HAS_NORMALIZATION != 0)?;
         let mut rest = record.get(HEADER_LEN..)?;
         if flags & HAS_PRINCIPAL != 0 {
             rest = split_principal(rest)?.0;
@@ -33,7 +32,6 @@ impl<'a> NormalizationTrailer<'a> {
         Some(NormalizationTrailer::split(rest)?.1)
     }
 
-    /// Separates a body from its trailer.
     #[cold]
     pub(super) fn split(rest: &'a [u8]) -> Option<(&'a [u8], NormalizationTrailer<'a>)> {
         let (count, rest) = rest.split_last()?;
@@ -59,7 +57,7 @@ pub fn with_normalized_request(record: &[u8], request: &Request<'_>, voucher_key
     let len = u16::try_from(out.len()).ok()?;
     out[..2].copy_from_slice(&len.to_le_bytes());
     // The principal must come last. `with_principal` appends it and sets its flag again.
-    out[3] = (out[3] & !HAS_PRINCIPAL) | HAS_NORMALIZATION;
+    out[FLAGS_AT] = (out[FLAGS_AT] & !HAS_PRINCIPAL) | HAS_NORMALIZATION;
     match principal(record) {
         [] => Some(out),
         principal => with_principal(&out, principal),

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use bytes::BufMut as _;
 use onsale_core::ids::{HoldId, OrderId, Revision};
 use onsale_core::orders::{FeedState, PricesState};
 use onsale_core::promo_codes::AddedCodes;
@@ -23,11 +24,10 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::payments::{payment, put_payment};
 use super::{
     SnapshotDecodeError, ended_hold, hold, order, pack, planes_from_proto, planes_to_proto, put_ended, put_hold,
-    put_order, put_rejection, put_run, put_success, put_watermark, remembered_rejection, run, success, unpack,
-    watermark,
+    put_order, put_rejection, put_success, put_watermark, remembered_rejection, success, unpack, watermark,
 };
 use crate::codec::prices::put_price;
-use crate::codec::{FieldReader, prices, rules, venue, waiting_room};
+use crate::codec::{FieldReader, prices, put_run, read_run, rules, venue, waiting_room};
 
 /// Chapter kinds. These numbers are stored and must not change.
 const SALE: u32 = 1;
@@ -273,18 +273,10 @@ pub(crate) fn encode_prices(state: &SaleState) -> Option<log::Chapter> {
 
 fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
     let PricesState { lists, of_holds, of_orders, codes } = prices;
-    let mut packed = [Vec::new(), Vec::new()];
-    for (id, price) in of_holds {
-        put_price(id.0, price, &mut packed[0]);
-    }
-    for (id, price) in of_orders {
-        put_price(id.0, price, &mut packed[1]);
-    }
-    let [of_holds, of_orders] = packed;
     log::PricesChapter {
         lists: lists.iter().map(|list| prices::to_proto(list)).collect(),
-        of_holds: of_holds.into(),
-        of_orders: of_orders.into(),
+        of_holds: pack(of_holds, |(id, price), out| put_price(id.0, price, out)),
+        of_orders: pack(of_orders, |(id, price), out| put_price(id.0, price, out)),
         codes: if codes.0.is_empty() { Default::default() } else { codes.to_bytes().into() },
     }
 }
@@ -312,9 +304,9 @@ fn codes_from_proto(chapter: &log::GateChapter) -> Option<TicketCodes> {
 
 fn put_reissued(reissued: &Reissued, out: &mut Vec<u8>) {
     let Reissued { ticket: TicketNumber { order, place }, generation } = reissued;
-    out.extend_from_slice(&order.to_le_bytes());
-    out.extend_from_slice(&place.to_le_bytes());
-    out.extend_from_slice(&generation.to_le_bytes());
+    out.put_u32_le(*order);
+    out.put_u16_le(*place);
+    out.put_u16_le(*generation);
 }
 
 fn read_reissued(fields: &mut FieldReader<'_>) -> Option<Reissued> {
@@ -328,7 +320,7 @@ fn purpose_to_proto(purpose: &Purpose) -> log::Purpose {
 
 fn purpose_from_proto(purpose: &log::Purpose) -> Option<Purpose> {
     let log::Purpose { name, runs } = purpose;
-    Some(Purpose { name: name.clone(), seats: unpack(runs, run)? })
+    Some(Purpose { name: name.clone(), seats: unpack(runs, read_run)? })
 }
 
 fn chapter(kind: u32, body: &impl Message) -> log::Chapter {

@@ -70,7 +70,6 @@ pub fn to_proto(state: &SaleState) -> log::SaleContents {
     }
 }
 
-/// Restores a sale and verifies its hash.
 pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError> {
     let log::SaleContents {
         venue: stored_venue,

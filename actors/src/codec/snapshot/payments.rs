@@ -1,8 +1,10 @@
 //! Encodes and decodes the payments in a snapshot (`onsale.log.v1.PaymentsChapter`).
 //!
-//! A payment `is_open` while the provider may still collect money. If its hold has ended, `ExpiredHold` keeps the seats and
-//! the price in case the money arrives late. Its `deal` is the exchange, resale or voucher purchase that it pays for.
+//! A payment `is_open` while the provider may still collect money. If its hold has ended, `ExpiredHold` keeps the seats
+//! and the price in case the money arrives late. Its `deal` is the exchange, resale or voucher purchase that it pays
+//! for.
 
+use bytes::BufMut as _;
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use onsale_core::orders::{Charge, ChargeDisposition, ExpiredHold, Payment, Stage};
 use onsale_core::price::ShortString;
@@ -32,13 +34,13 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
         details,
     } = payment;
     for id in [order.0, hold.0, buyer.0] {
-        out.extend_from_slice(&id.to_be_bytes());
+        out.put_u128(id);
     }
-    out.extend_from_slice(&partner.0.to_le_bytes());
-    out.extend_from_slice(&channel.0.to_le_bytes());
+    out.put_u32_le(partner.0);
+    out.put_u16_le(channel.0);
     put_word(provider, out);
     put_money(money, out);
-    out.extend_from_slice(&started_at_ms.to_le_bytes());
+    out.put_u64_le(*started_at_ms);
     put_tag(*stage as u8, deal.as_deref(), out);
     put_tag(u8::from(*is_open), details.as_deref(), out);
     out.push(u8::from(lapsed.is_some()));
@@ -61,7 +63,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
         put_reference(reference, out);
         put_money(money, out);
         put_tag(*disposition as u8, extension.as_deref(), out);
-        out.extend_from_slice(&failed_refunds.to_le_bytes());
+        out.put_u16_le(*failed_refunds);
     }
 }
 
@@ -91,7 +93,9 @@ pub(super) fn payment(fields: &mut FieldReader<'_>) -> Option<Payment> {
             let seats = runs(fields)?;
             let (id, price) = price(fields)?;
             // The stored price must belong to this order.
-            (id == order.0).then_some(())?;
+            if id != order.0 {
+                return None;
+            }
             Some(Box::new(ExpiredHold { seats, price }))
         } else {
             None

@@ -43,9 +43,9 @@ impl Recency {
         if self.end == 0 {
             self.sorted = sales.values().map(entry).collect();
         }
-        for old in self.outdated.drain(..) {
-            self.sorted.remove(&old);
-            self.sorted.extend(sales.get(&old.1).map(entry));
+        for (old_index, id) in self.outdated.drain(..) {
+            self.sorted.remove(&(old_index, id));
+            self.sorted.extend(sales.get(&id).map(entry));
         }
         self.end = self.sorted.last().map_or(0, |(last, _)| last + 1);
         let later = self.sorted.range((index.saturating_add(1), SaleId(0))..);

@@ -63,7 +63,7 @@ fn forget_the_sale(fixture: &MoveFixture) {
 async fn organiser_is_relisted_by_name_and_restarts_if_it_is_lost() {
     let fixture = MoveFixture::selling(ONE_NODE).await;
     let (mut cut, node) = (fixture.log_lengths(), &fixture.groups[0]);
-    let id = SaleId::of_organiser("Opera", 0);
+    let id = SaleId::of_organiser("Opera");
     let created = node.sales.create_organiser(&*node.group, id, "Opera");
     created.await.unwrap();
     assert_eq!(node.sales.ids(), [SALE]);

@@ -159,7 +159,7 @@ impl Simulation {
     /// Applies a coordinator's command, which has neither a partner nor an idempotency key.
     pub fn deliver(&mut self, event: usize, command: &Service) -> Result<(), Rejection> {
         let command = command.clone().into();
-        self.apply_as(event, PartnerId(0), IdempotencyKey(0), command)
+        self.apply_as(event, PartnerId(0), IdempotencyKey::NONE, command)
     }
 
     /// Schedules crashes, numbered from the coordinator's next command.

@@ -76,7 +76,7 @@ fn pin_from_before_the_upgrade_cannot_lock_a_hold_after_the_abort() {
     sim.apply_ok(1, Command::ReleaseHold { hold: HOLD });
     sim.finish();
     sim.hold(1, HOLD);
-    for (event, pin) in &step.asks {
+    for (event, pin) in &step.commands {
         assert!(sim.deliver(event.0 as usize, pin).is_err());
     }
 }

@@ -100,7 +100,7 @@ pub(super) fn all() -> Vec<Service> {
         DescribeTicket { order, place: 0, holder: None, medium: Some(text("04A2")), by_staff: false },
         RecordScan { ticket: ticket(0), generation: 1, scan },
         OfferTicket { order, place: 1, price: Some(900) },
-        MakeDeal { ask },
+        MakeDeal { params: ask },
         ReturnTickets { order, places: vec![2], refund_least: 1 },
         LeaseSeats { order: lease, seats: vec![SeatRun { section: 1, count: 4, first: 0 }], until_ms: 9 },
         ReportLease { order: lease, sold: vec![1, 2], is_last: false },
@@ -230,7 +230,7 @@ pub(super) fn contacts() -> [Service; 8] {
         },
         Service::HoldAddOns { order: OrderId(4), hold: HoldId(53), buyer: BuyerId(1), lines: vec![onsale_core::hold_request::HoldLine::General { section: 1, quantity: 1 }], options: Box::default() },
         Service::HoldForOrder { order: OrderId(4), hold: HoldId(54), cart: Box::default() },
-        Service::DropUsedDiscounts { hold: HoldId(2), inbox: onsale_domain::holds::buyer_limits::Inbox { mailbox: 8, mail: 7 }, used_elsewhere: Vec::new() },
+        Service::DropUsedDiscounts { hold: HoldId(2), email: onsale_domain::holds::buyer_limits::EmailTags { mailbox: 8, mail: 7 }, used_elsewhere: Vec::new() },
         Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())], group: 7 },
         Service::SendTicket { order, place: 1, holder: None, recipient: person() },
         Service::DescribeVisitor { visitor: VisitorId(5), contact: person() },
@@ -330,7 +330,7 @@ pub(super) fn invoices() -> [Service; 4] {
 
 #[rustfmt::skip] // One command a line.
 pub(super) fn gift_cards() -> [Service; 5] {
-    let (organiser, order) = (onsale_core::ids::SaleId::of_organiser("opera", 0), onsale_core::ids::OrderId(1));
+    let (organiser, order) = (onsale_core::ids::SaleId::of_organiser("opera"), onsale_core::ids::OrderId(1));
     [
         Service::IssueGiftCards { organiser, secret: [7; 32], issue: onsale_domain::money::gift_cards::Issue::Convert { vouchers: vec![5] } },
         Service::ReserveGiftCard { hold: onsale_core::ids::HoldId(1), order, organiser, card: 5, amount_max: 500 },
@@ -407,8 +407,8 @@ pub(super) fn counter_refunds() -> [Service; 9] {
         Service::CommitImport { manifest: Box::new(onsale_domain::administration::import::Manifest { id: 7, parts, card_issuer: None }) },
         Service::AbortImport { id: 7 },
         Service::UndoImport { id: 7, event: SaleId(1), deleted: vec![SaleId(2)] },
-        Service::RefundAtCounter { ask: Box::new(refund) },
-        Service::ExchangeAtCounter { ask: Box::new(exchange) },
+        Service::RefundAtCounter { params: Box::new(refund) },
+        Service::ExchangeAtCounter { params: Box::new(exchange) },
         Service::Rebook { step: Box::new(RebookStep::Finish { order, is_agreed: true }) },
     ]
 }

@@ -9,7 +9,7 @@ use onsale_domain::box_office::{CounterRefund, RefundTerms};
 use onsale_domain::command::{Command, Service};
 use onsale_domain::exchanges::make_deal::{CounterExchange, MakeDeal, Payer};
 use onsale_domain::holds::ChangeHold;
-use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::holds::buyer_limits::{BuyerCheck, EmailTags};
 use onsale_domain::holds::cart::CounterCart;
 use onsale_domain::money::Creditor;
 use onsale_domain::orders::PaymentTask;
@@ -67,8 +67,8 @@ fn pay_within_limit(d: &Draw<'_>) -> Option<()> {
     rules.buyer_limit = 4;
     d.send(Command::SetRules(Box::new(rules)))?;
     std::sync::Arc::make_mut(&mut contact).tags.mailbox = 77;
-    let inbox = Inbox::from(&contact.tags);
-    d.send(Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::from_iter(d.one_in(4).then_some(0)) })?;
+    let email = EmailTags::from(&contact.tags);
+    d.send(Service::DropUsedDiscounts { hold, email, used_elsewhere: Vec::from_iter(d.one_in(4).then_some(0)) })?;
     d.send(Service::DescribeBuyer {
         order,
         hold: Some(hold),
@@ -85,7 +85,7 @@ fn pay_within_limit(d: &Draw<'_>) -> Option<()> {
 #[rustfmt::skip] // A table.
 fn answer_as_provider(d: &Draw<'_>) -> Option<()> {
     match d.pick(d.sale.payments_due(u64::MAX, 8, |_, _| true))? {
-        PaymentTask::Ask { order, provider, .. } => match d.below(8) {
+        PaymentTask::Poll { order, provider, .. } => match d.below(8) {
             0 => d.send(Command::ClosePayment { order, provider }),
             1 => d.send(Service::NotePayment { order, provider, note: PaymentNote::refused("declined") }),
             _ => d.record_charge(order, d.sale.payment(order)?.money),
@@ -199,7 +199,7 @@ fn refund_at_counter(d: &Draw<'_>) -> Option<()> {
         note: None,
         tender: d.tender(),
     });
-    d.send(Service::RefundAtCounter { ask })?;
+    d.send(Service::RefundAtCounter { params: ask })?;
     let (index, note) = (None, Some(d.person()));
     d.send(Service::NoteReversal { order, index, note })
 }
@@ -218,7 +218,7 @@ fn exchange_at_counter(d: &Draw<'_>) -> Option<()> {
         note: None,
         tender: d.tender(),
     });
-    d.send(Service::ExchangeAtCounter { ask })
+    d.send(Service::ExchangeAtCounter { params: ask })
 }
 
 fn pay_debt(d: &Draw<'_>) -> Option<()> {
@@ -257,7 +257,7 @@ fn make_deal(d: &Draw<'_>, hold: HoldId, deal: Deal) -> Option<()> {
     if let Deal::Resale { ticket, .. } = ask.deal {
         d.intend(Intent::Resale(ask.order, d.sale.nth_order(ticket.order)?));
     }
-    d.send(Service::MakeDeal { ask })
+    d.send(Service::MakeDeal { params: ask })
 }
 
 #[rustfmt::skip] // A table.

@@ -56,7 +56,7 @@ impl Simulation {
             }
         }
         for step in steps {
-            let replies = step.asks.iter().map(|(event, command)| match self.ask(*event, command.clone()) {
+            let replies = step.commands.iter().map(|(event, command)| match self.ask(*event, command.clone()) {
                 Some(Outcome::Done(_)) => StepReply::Done,
                 Some(Outcome::Rejected(rejection)) => StepReply::Refused(rejection),
                 None => StepReply::Nothing,

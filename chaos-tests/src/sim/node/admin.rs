@@ -32,7 +32,7 @@ pub(super) fn start(engine: &Engine, components: &Components, providers: Provide
         forecasts: Arc::default(),
         components: Components { wall: Arc::clone(engine.cluster.clock()), ..components.clone() },
         settings: Settings { providers, ..Settings::default() },
-        leaving: engine.going_down.subscribe(),
+        leaving: engine.close_streams.subscribe(),
         logs: Logs::detached(),
         tracer: engine.tracer.clone(),
     }));

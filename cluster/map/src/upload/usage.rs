@@ -9,13 +9,12 @@ use crate::{Map, MapRejection};
 
 enum Step {
     MarkShown,
-    /// 0 cancels the freeing.
+    /// Starts the delay after which the upload is freed, or cancels it with 0.
     SetUnusedSince(u64),
     Free,
 }
 
 impl Map {
-    /// Returns the IDs of the uploads that anything refers to.
     pub fn uploads_in_use(&self) -> BTreeSet<&str> {
         let media = self.listings.values().flat_map(|listing| &listing.0.media);
         let logos = self.profiles.values().map(|profile| &profile.0.logo_id);
@@ -25,7 +24,7 @@ impl Map {
         ids.chain(pins.flat_map(|pin| &pin.ids)).map(String::as_str).collect()
     }
 
-    /// A series has the ID of the event from which it is created, and outlives that event.
+    /// Returns the IDs that a series has or may get. A series takes the ID of its first event, and outlives that event.
     fn possible_series(&self) -> BTreeSet<u64> {
         let existing = self.series.values().map(|member| member.series_id);
         existing.chain(self.sales.keys().copied()).collect()
@@ -88,7 +87,6 @@ impl Map {
         (upload.unused_since_ms > 0).then(|| upload.unused_since_ms.saturating_add(keep_ms))
     }
 
-    /// Returns whether `FreeUploads` would change anything.
     pub fn has_uploads_to_free(&self, now_ms: u64) -> bool {
         !self.freeing_steps(now_ms).is_empty()
     }

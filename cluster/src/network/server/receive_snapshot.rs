@@ -26,8 +26,7 @@ pub(super) async fn receive(
             None => return Err(Status::invalid_argument("the snapshot has no membership")),
         },
     };
-    let replica =
-        replicas.get(header.group_id).ok_or_else(|| Status::not_found("this node has no replica of the group"))?;
+    let replica = replicas.get(header.group_id).ok_or_else(|| Status::not_found(super::NO_REPLICA))?;
     let disk_error = |error: std::io::Error| Status::internal(error.to_string());
 
     let mut writer = snapshots.receive(header.group_id).await.map_err(disk_error)?;

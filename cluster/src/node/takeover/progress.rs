@@ -1,4 +1,5 @@
-//! Reads and advances the recovery that follows a restore or a forced takeover.
+//! Reads and updates the map's record of the recovery that follows a restore or a forced takeover. Sales and check-in
+//! stay closed until its last step.
 
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{Recovery, RecoveryStep};
@@ -7,7 +8,7 @@ use onsale_map::level;
 use crate::node::{Cluster, MapFailure};
 
 impl Cluster {
-    /// Returns the step that keeps sales and doors closed, if any. An unfinished takeover comes before the first.
+    /// Returns the current step, if a recovery is running. An unfinished takeover counts as the first step.
     pub fn recovery_step(&self) -> Option<RecoveryStep> {
         let map = self.map();
         if map.log_level() >= level::SERVED && self.inner.fence.pending_fencing(&map).is_some() {
@@ -16,7 +17,6 @@ impl Cluster {
         map.recovery.as_ref().map(|it| it.step()).filter(|step| *step != RecoveryStep::Done)
     }
 
-    /// Returns whether sales and doors must wait, because the cluster may lack a part of its history.
     pub fn is_recovering(&self) -> bool {
         self.recovery_step().is_some()
     }
@@ -26,7 +26,7 @@ impl Cluster {
         self.recovery_step() == Some(RecoveryStep::Reinstating)
     }
 
-    /// Replaces the record from which `next` was derived. It is rejected if that has changed meanwhile.
+    /// Stores the next revision of the record. It is rejected if the record has changed since it was read.
     pub async fn put_recovery(&self, mut next: Recovery) -> Result<(), MapFailure> {
         next.revision += 1;
         self.change_map(Change::PutRecovery(next)).await.map(drop)

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use onsale_map::{AcceptedLoss, Map, NodeDescription, NodeId, ROOT_GROUP};
 
-use super::ForcedTakeover;
+use super::{ForcedTakeover, report_only};
 use crate::node::{AdminFailure, Cluster, Node};
 
 impl Cluster {
@@ -48,8 +48,7 @@ impl Node {
             return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());
         }
         let nodes: Vec<NodeId> = map.nodes.keys().copied().filter(|node| !lost.contains(node)).collect();
-        // Without a step, each survivor only reports its state.
-        let reports = self.run_on_all(&nodes, |_| None).await;
+        let reports = self.run_on_all(&nodes, report_only).await;
         let reports = reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
         // The survivors may be at any site, so the site name is empty.
         self.expel_others(&map, "", nodes, reports, loss).await.map(Some)

@@ -1,5 +1,5 @@
-//! Ends the lost site's lease from the witness, and says whether a forced takeover can rely on that. The `Fence` step
-//! ends its lease from the standbys.
+//! Stops the lost site from renewing its lease during a forced takeover, by writing a fence into the witness (the
+//! backup store). The takeover's `Fence` step stops the renewals that the standbys grant.
 
 use onsale_log::peer::v1 as pb;
 use onsale_map::{Fencing, Map, NodeState, level};
@@ -10,8 +10,7 @@ use crate::node::lease::renewal_quorum;
 use crate::witness::Succession;
 
 impl Node {
-    /// Writes the fence into the witness. It fails unless that and the `Fence` step will stop the lost site, or the
-    /// operator has confirmed that it is off.
+    /// Fails if the lost site could keep selling, unless the operator has confirmed that it is switched off.
     pub(super) async fn end_renewals(
         &self,
         map: &Map,

@@ -2,7 +2,7 @@
 //! which nodes must be expelled. This module does no I/O.
 //!
 //! In a *takeover*, a standby site replaces the active one. A forced takeover *fences* the old nodes off: it expels
-//! their data directories, each identified by its node and its incarnation ID.
+//! their data directories.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,6 @@ use super::endangered;
 
 pub(super) type Reports = BTreeMap<NodeId, pb::TakeOverResponse>;
 
-/// The replication progress of a site.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SiteProgress {
     pub site: String,
@@ -24,13 +23,11 @@ pub struct SiteProgress {
     pub copies: BTreeMap<GroupId, BestCopy>,
     /// The groups of which no node has a copy.
     pub missing: Vec<GroupId>,
-    /// Whether a forced takeover has begun and is not finished.
     pub is_unfinished: bool,
     /// For each responding node, the `(complete_until_ms, group)` of its least current copy.
     oldest: BTreeMap<NodeId, (u64, GroupId)>,
 }
 
-/// The most advanced copy of a group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BestCopy {
     pub node: NodeId,
@@ -205,7 +202,6 @@ pub(super) fn forced_membership(reports: &Reports, group_id: GroupId) -> pb::For
     pb::ForcedGroup { group_id, voters: holders.map(|(node, _)| *node).collect() }
 }
 
-/// Returns the highest term that any replica or any fence has.
 pub(super) fn highest_term(reports: &Reports) -> Term {
     let copies = reports.values().flat_map(|report| &report.copies);
     let fences = reports.values().flat_map(|it| &it.unfinished);

@@ -17,7 +17,7 @@ use crate::node::{Cluster, Node};
 use crate::uploads::UploadFailure;
 
 /// Once in this many rounds, the directory is listed and failed work is retried.
-const FULL_ROUND: usize = 10;
+const ROUNDS_PER_RESCAN: usize = 10;
 
 #[derive(Default)]
 struct Progress {
@@ -26,8 +26,8 @@ struct Progress {
     version: u64,
     /// The number of files that the last round could not get.
     missing: usize,
-    /// The root group's snapshot may still contain pictures.
-    has_seen_content: bool,
+    /// Whether the map itself held pictures in the last round, as it does after an upgrade from an older release.
+    had_inline_pictures: bool,
 }
 
 impl Node {
@@ -37,7 +37,7 @@ impl Node {
             if self.has_current_map() && cluster.is_member() {
                 if let Err(error) = self.maintain_uploads(&cluster, &mut progress).await {
                     // Otherwise a fault that affects only pictures would keep the node from becoming ready.
-                    self.uploads.has_copied.store(true, Ordering::Release);
+                    self.uploads.has_caught_up.store(true, Ordering::Release);
                     tracing::warn!(%error, "cannot update the files of uploads: check the disk");
                 }
                 progress.round += 1;
@@ -51,19 +51,22 @@ impl Node {
 
     async fn maintain_uploads(&self, cluster: &Cluster, progress: &mut Progress) -> io::Result<()> {
         let (map, files) = (self.map(), &self.uploads.files);
-        let is_full_round = progress.round.is_multiple_of(FULL_ROUND);
-        let is_due = std::mem::replace(&mut progress.version, map.version) != map.version || is_full_round;
+        let is_rescan_due = progress.round.is_multiple_of(ROUNDS_PER_RESCAN);
+        let is_due = progress.version != map.version || is_rescan_due;
+        progress.version = map.version;
         if is_due {
             files.metrics().observe_quotas(&map);
         }
         let count = map.uploads.files().count();
-        let has_content = map.uploads.entries().count() > count;
-        if std::mem::replace(&mut progress.has_seen_content, has_content) && !has_content {
-            // If this fails, the next regular snapshot drops the pictures.
+        let has_inline_pictures = map.uploads.entries().count() > count;
+        let has_migration_ended = progress.had_inline_pictures && !has_inline_pictures;
+        progress.had_inline_pictures = has_inline_pictures;
+        if has_migration_ended {
+            // Drop the pictures from the snapshot too. If this fails, the next regular snapshot does so.
             cluster.snapshot(ROOT_GROUP).await.ok();
         }
         if !map.has_upload_files() {
-            self.uploads.has_copied.store(true, Ordering::Release);
+            self.uploads.has_caught_up.store(true, Ordering::Release);
             return Ok(());
         }
         // An outdated map may lack the entry of a file that was acknowledged.
@@ -72,11 +75,11 @@ impl Node {
         }
         if is_due
             && self.leads_root()
-            && let Err(error) = self.lead_uploads(&map).await
+            && let Err(error) = self.migrate_and_free_uploads(&map).await
         {
             tracing::warn!(%error, "cannot migrate or free uploads yet");
         }
-        if is_full_round {
+        if is_rescan_due {
             files.rescan().await?;
             files.delete_unlisted(self.map(), self.upload_grace()).await?;
         }
@@ -85,15 +88,17 @@ impl Node {
         if let Some(upload) = next {
             files.read(upload).await;
         }
+        // Fetch the files that this node lacks.
         let mut missing = Vec::from_iter(map.uploads.files().filter(|it| !files.has(&it.id)));
         files.metrics().missing.set(missing.len() as i64);
-        let is_new = std::mem::replace(&mut progress.missing, missing.len()) != missing.len();
-        if is_due || is_new {
+        let has_count_changed = progress.missing != missing.len();
+        progress.missing = missing.len();
+        if is_due || has_count_changed {
             let result = self.copy_uploads(&mut missing).await;
             self.uploads.is_copying.store(false, Ordering::Release);
             result?;
             progress.missing = missing.len();
-            if is_new && let Some(upload) = missing.first() {
+            if has_count_changed && let Some(upload) = missing.first() {
                 tracing::warn!(
                     count = missing.len(),
                     first = upload.id,
@@ -101,7 +106,7 @@ impl Node {
                 );
             }
         }
-        self.uploads.has_copied.store(true, Ordering::Release);
+        self.uploads.has_caught_up.store(true, Ordering::Release);
         Ok(())
     }
 
@@ -125,7 +130,7 @@ impl Node {
         Ok(())
     }
 
-    async fn lead_uploads(&self, map: &Map) -> Result<(), UploadFailure> {
+    async fn migrate_and_free_uploads(&self, map: &Map) -> Result<(), UploadFailure> {
         let clock = &self.components.wall;
         let now_ms = clock.confirmed_ms();
         if clock.is_confirmed() && map.has_uploads_to_free(now_ms) {

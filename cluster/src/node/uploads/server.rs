@@ -7,6 +7,7 @@ use onsale_log::peer::v1::upload_service_server::{UploadService, UploadServiceSe
 use onsale_log::v1::PutUpload;
 use tonic::{Request, Response, Status};
 
+use crate::network::server::shutting_down;
 use crate::node::Node;
 
 pub(crate) struct UploadServer(Weak<Node>);
@@ -17,8 +18,7 @@ impl UploadServer {
     }
 
     fn node(&self) -> Result<Arc<Node>, Status> {
-        let node = self.0.upgrade();
-        node.ok_or_else(|| Status::unavailable("the node is shutting down"))
+        self.0.upgrade().ok_or_else(shutting_down)
     }
 }
 

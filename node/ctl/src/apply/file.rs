@@ -7,6 +7,7 @@ use onsale_api::listing::Listing;
 use onsale_api::performance::{Details, named_zone};
 use onsale_api::requests::{self, ChangeChannel, ChangeRules, EnableQueue, Note, QueueLane, Rules};
 use onsale_api::{price_list, timestamp};
+use onsale_core::ids::SaleId;
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
 use serde::{Deserialize, Deserializer};
@@ -24,7 +25,7 @@ pub struct EventFile {
     /// Identifies the event, together with `starts_at`.
     pub name: String,
     /// Identifies the event by ID instead.
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     /// Allows creating the event although others have the same name, or the same venue and start.
     #[serde(default)]
     pub another: bool,
@@ -189,12 +190,10 @@ pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> Res
     let parsed = onsale_plan::read(&plans::read(&plan)?, &options);
     let parsed = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     let policy = spec.policy.as_ref().map(|file| files::read_policy(&dir.join(file)));
-    let prices = spec.prices.as_ref();
-    let prices = prices.map(|prices| read_prices(&dir.join(prices), &parsed.seat_map));
+    let prices = spec.prices.as_ref().map(|file| read_prices(&dir.join(file), &parsed.seat_map));
     let places = parsed.report.seats + parsed.report.standing;
-    let channels = spec.first_rules().channels;
     // A channel's floor is the number of places reserved for it.
-    let floors: u64 = channels.iter().map(|it| u64::from(it.floor)).sum();
+    let floors: u64 = spec.first_rules().channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors > places.into() {
         let plan = plan.display();
         bail!("{name}: the channel floors add up to {floors} places, but {plan} has only {places}");
@@ -213,8 +212,7 @@ pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> Res
 
 /// Rejects contradictory settings and invalid timestamps.
 fn check(spec: &EventFile) -> Result<()> {
-    let starts_at = spec.starts_at.as_deref();
-    let starts_at = starts_at.map(|text| parse_time("starts_at", text)).transpose()?;
+    let starts_at = spec.starts_at.as_deref().map(|text| parse_time("starts_at", text)).transpose()?;
     for (key, path) in [("plan", Some(&spec.plan)), ("prices", spec.prices.as_ref()), ("policy", spec.policy.as_ref())]
     {
         if path.is_some_and(|path| path.as_os_str().is_empty()) {
@@ -233,7 +231,8 @@ fn check(spec: &EventFile) -> Result<()> {
         spec.details().create(spec.starts_at.as_deref())?;
     }
     if let Some(listing) = &spec.listing {
-        requests::listing(0, listing.clone(), None).map_err(|problem| anyhow!("listing: {}", problem.detail))?;
+        requests::listing(SaleId(0), listing.clone(), None)
+            .map_err(|problem| anyhow!("listing: {}", problem.detail))?;
     }
     if spec.another && spec.starts_at.is_none() && spec.season.is_empty() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
@@ -298,11 +297,11 @@ fn quote_datetimes(text: &str) -> String {
             }
         }
     }
-    ranges.sort_by_key(|at| at.start);
+    ranges.sort_by_key(|range| range.start);
     let (mut quoted, mut copied) = (String::new(), 0);
-    for at in ranges {
-        quoted.extend([&text[copied..at.start], "\"", &text[at.clone()], "\""]);
-        copied = at.end;
+    for range in ranges {
+        quoted.extend([&text[copied..range.start], "\"", &text[range.clone()], "\""]);
+        copied = range.end;
     }
     quoted + &text[copied..]
 }

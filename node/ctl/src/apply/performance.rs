@@ -8,13 +8,14 @@ use onsale_api::requests::{self, ChangeEvent};
 use onsale_api::responses::EventEntry;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_prices::policy::suits_start;
 
 use super::file::EventFile;
 use crate::api;
 use crate::client::Client;
 
-fn unix_ms(text: &Option<String>) -> Option<i64> {
+pub fn unix_ms(text: &Option<String>) -> Option<i64> {
     timestamp::parse(text.as_deref()?)
 }
 
@@ -93,7 +94,7 @@ pub fn check_entry(policy: &str, is_same_policy: bool, spec: &EventFile, current
 pub(crate) fn changed_listing(
     client: &Client,
     spec: &EventFile,
-    event: u64,
+    event: SaleId,
     has_opened: bool,
 ) -> anyhow::Result<Option<Listing>> {
     let Some(mut listing) = spec.listing.clone() else {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use onsale_api::requests::ChangeEvent;
+use onsale_core::ids::SaleId;
 use onsale_domain::protocol::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
@@ -23,7 +24,7 @@ pub struct SeasonEvent {
     ends_at: Option<String>,
     sale_closes_at: Option<String>,
     /// Identifies the event by ID, so that it can be renamed or rescheduled.
-    event: Option<u64>,
+    event: Option<SaleId>,
     /// Replaces the season's price list.
     prices: Option<PathBuf>,
 }
@@ -31,10 +32,10 @@ pub struct SeasonEvent {
 /// Checks all events of the file, and then applies one after the other.
 pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<Output> {
     check(spec).with_context(|| path.display().to_string())?;
-    let all = spec.season.iter().map(|event| read(path, event));
-    let all: Vec<DesiredEvent> = all.collect::<Result<_>>()?;
-    for desired in &all {
-        let planned = match super::find(client, &desired.spec)?.0 {
+    let events: Vec<DesiredEvent> = spec.season.iter().map(|event| read(path, event)).collect::<Result<_>>()?;
+    for desired in &events {
+        let (current, _) = super::find(client, &desired.spec)?;
+        let planned = match current {
             None => super::steps::plan_creation(desired),
             Some(event) => super::steps::plan_update(client, desired, &event),
         };
@@ -42,7 +43,7 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<
     }
     let (mut reports, mut tables) = (Vec::new(), Vec::new());
     let mut is_unchanged = true;
-    for (done, desired) in all.iter().enumerate() {
+    for (done, desired) in events.iter().enumerate() {
         let output = super::apply_one(client, desired, yes).with_context(|| {
             let name = &desired.spec.name;
             format!("{name} (the {done} events before it succeeded; the command is safe to repeat)")
@@ -51,8 +52,7 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<
         reports.push(output.json);
         tables.push(output.table);
     }
-    let ids = reports.iter().map(|report| report["event_id"].as_u64());
-    let event_ids: Option<Vec<u64>> = ids.collect();
+    let event_ids: Option<Vec<SaleId>> = reports.iter().map(|report| report["event_id"].as_u64().map(SaleId)).collect();
     if let Some(ids) = &event_ids {
         tables.push(format!("season {}", crate::tables::joined(ids, " ")));
     }
@@ -63,7 +63,7 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<
 }
 
 /// Sets the name of the season that an event belongs to.
-pub fn link(client: &Client, event: u64, name: &str) -> Result<()> {
+pub fn link(client: &Client, event: SaleId, name: &str) -> Result<()> {
     // The file lists the season's events, which may be at several venues.
     let body = ChangeEvent { season: Some(name.into()), join_season: Some(true), ..ChangeEvent::default() };
     client.execute(&api::ChangeEvent { event_id: event, body })

@@ -17,7 +17,7 @@ impl Source {
         onsale_prices::policy::has_key(&self.text, &["queue", key])
     }
 
-    /// Expects a message that starts with its key, such as `rules.hold_ttl_s`.
+    /// Prefixes an error with the file and line. Its message must start with the key, such as `rules.hold_ttl_s`.
     pub(crate) fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
         let cause = match error.into().downcast::<Problem>() {
             Ok(problem) => problem.detail,
@@ -41,8 +41,10 @@ impl Source {
         let first = names.next()?;
         // Errors name the keys of `[queue]` without their table.
         let in_queue = || file.get("queue")?.get_ref().get(first);
-        let value =
-            names.fold(file.get(first).or_else(in_queue)?, |table, name| table.get_ref().get(name).unwrap_or(table));
+        let mut value = file.get(first).or_else(in_queue)?;
+        for name in names {
+            value = value.get_ref().get(name).unwrap_or(value);
+        }
         Some(self.text.get(..value.span().start)?.split('\n').count())
     }
 }

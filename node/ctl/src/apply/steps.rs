@@ -12,6 +12,7 @@ use onsale_api::local_time::at_venue;
 use onsale_api::requests::{Ceiling, ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{policy_file, price_list, timestamp};
+use onsale_core::ids::SaleId;
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
 
@@ -21,7 +22,6 @@ use super::source::Source;
 use crate::client::Client;
 use crate::{api, files, waiting_room};
 
-/// One change to make.
 #[derive(Debug)]
 pub enum Step {
     Create {
@@ -45,7 +45,6 @@ pub enum Step {
     },
     Prices {
         text: String,
-        /// Descriptions of the changes.
         changes: Vec<String>,
     },
     Policy(String),
@@ -82,9 +81,7 @@ impl fmt::Display for Step {
             Step::Sellers { invited_only: false } => write!(f, "admit all partners"),
             Step::OpenAt(time) => write!(f, "open the sale at {}", at_venue(time)),
             Step::Rules { from, to } => write!(f, "set rules: {}", rule_changes(from, to)),
-            Step::Prices { changes, .. } if changes.is_empty() => {
-                write!(f, "set the price list")
-            }
+            Step::Prices { changes, .. } if changes.is_empty() => write!(f, "set the price list"),
             Step::Prices { changes, .. } => {
                 let listed = &changes[..changes.len().min(LISTED_MAX)];
                 write!(f, "update the price list: {}", listed.join(", "))?;
@@ -134,7 +131,6 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
     changes.replace("hold_life_max_s", "hold_lifetime_max_s")
 }
 
-/// Plans the creation of a new event.
 pub(crate) fn plan_creation(desired: &DesiredEvent) -> Result<Vec<Step>> {
     let DesiredEvent { spec, prices, .. } = desired;
     spec.first_rules().into_domain(spec.test_mode)?;
@@ -212,7 +208,7 @@ fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSumma
 }
 
 /// Returns the invited partners, whose allotments and commissions stay unless the file names them.
-fn invited_partners(client: &Client, event: u64) -> Result<Vec<InvitedPartner>> {
+fn invited_partners(client: &Client, event: SaleId) -> Result<Vec<InvitedPartner>> {
     let mut list = client.json(&api::ListSellers { event_id: event })?;
     let mut partners: Vec<InvitedPartner> = serde_json::from_value(list["sellers"].take())?;
     partners.retain(|it| it.invited_to.is_some());
@@ -266,12 +262,11 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
             return Err(source.locate(anyhow!("policy: {}", onsale_units::message!("terms.empty_policy"))));
         }
         let is_moved = performance::is_rescheduled(spec, &event.entry);
-        let policy = Step::Policy(text.clone());
         if is_moved {
             performance::check_entry(text, is_same, spec, &event.entry).map_err(|error| source.locate(error))?;
         }
         // Rescheduling shifts the stored entry times, so set the policy again to restore those in the file.
-        steps.extend((is_moved || !is_same).then_some(policy));
+        steps.extend((is_moved || !is_same).then(|| Step::Policy(text.clone())));
     }
     let has_opened = event.phase != "announced" || event.has_waiting_room;
     steps.extend(performance::changed_listing(client, spec, id, has_opened)?.map(Step::Listing));
@@ -279,31 +274,13 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         let current = client.json(&api::ListSellers { event_id: id })?;
         steps.extend((current["invited_only"] != invited_only).then_some(Step::Sellers { invited_only }));
     }
-    let note = spec.note.clone().filter(|note| *note != event.note);
-    steps.extend(note.map(Step::Note));
+    steps.extend(spec.note.clone().filter(|note| *note != event.note).map(Step::Note));
     if spec.season_name != event.entry.season {
         steps.extend(spec.season_name.clone().map(Step::Season));
     }
     if let Some(queue) = &spec.queue {
-        match client.send_optional("NO_ROOM", &api::GetQueue { event_id: id })? {
-            Some(current) => {
-                check_fixed_settings(queue, &current, source).map_err(|error| source.locate(error))?;
-                steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
-                steps.extend(changed_admission(queue, &current, source).map(Step::Admission));
-                steps.extend(queue.fair.filter(|fair| *fair != current.fair).map(Step::Fair));
-                let switches = source.has_queue_key("high_demand") && queue.high_demand != current.high_demand;
-                steps.extend(switches.then_some(Step::HighDemand(queue.high_demand)));
-            }
-            None if event.phase == "announced" => {
-                steps.push(enable_queue(queue).map_err(|error| source.locate(error))?)
-            }
-            None => {
-                let phase = &event.phase;
-                let reason =
-                    format!("the sale is already {phase}, so a waiting room cannot be added. Remove the table");
-                return Err(source.locate(anyhow!("queue: {reason}")));
-            }
-        }
+        let current = client.send_optional("NO_ROOM", &api::GetQueue { event_id: id })?;
+        steps.extend(queue_steps(queue, current, &event.phase, source).map_err(|error| source.locate(error))?);
     }
     steps.extend(opens_at.map(Step::OpenAt));
     // `open = true` opens the sale now only if no opening is scheduled.
@@ -311,6 +288,24 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     let scheduled_opening = spec.sale_opens_at.as_ref().or(stored_opening);
     if spec.open && event.phase == "announced" && scheduled_opening.is_none_or(String::is_empty) {
         steps.push(Step::Open);
+    }
+    Ok(steps)
+}
+
+/// Plans the changes to the waiting room. `current` is `None` if the event has none yet.
+fn queue_steps(desired: &EnableQueue, current: Option<Queue>, phase: &str, source: &Source) -> Result<Vec<Step>> {
+    let Some(current) = current else {
+        if phase != "announced" {
+            bail!("queue: the sale is already {phase}, so a waiting room cannot be added. Remove the table");
+        }
+        return Ok(vec![enable_queue(desired)?]);
+    };
+    check_fixed_settings(desired, &current, source)?;
+    let mut steps = Vec::from_iter(changed_times(desired, &current).map(Step::MoveQueue));
+    steps.extend(changed_admission(desired, &current, source).map(Step::Admission));
+    steps.extend(desired.fair.filter(|fair| *fair != current.fair).map(Step::Fair));
+    if source.has_queue_key("high_demand") && desired.high_demand != current.high_demand {
+        steps.push(Step::HighDemand(desired.high_demand));
     }
     Ok(steps)
 }
@@ -335,23 +330,18 @@ fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
 
 fn price_step(desired: &Prices, current: Option<&responses::Prices>) -> Option<Step> {
     let text = desired.text.clone();
-    let Some(current) = current else {
-        return Some(Step::Prices { text, changes: Vec::new() });
+    let changes = match current {
+        None => Vec::new(),
+        // An outdated list was stored under an earlier way of calculating prices. Sending it again updates it.
+        Some(current) if current.file == text && current.outdated => {
+            vec!["fees and discounts switch to the current calculation".to_owned()]
+        }
+        Some(current) if current.file == text => return None,
+        Some(current) => match price_list::read_stored(&current.file) {
+            Ok(list) => [price_changes(&list, &desired.list), other_changes(&list, &desired.list)].concat(),
+            Err(_) => Vec::new(),
+        },
     };
-    // An outdated list was stored under an earlier way of calculating prices. Sending the same text again updates it.
-    if current.outdated && current.file == text {
-        let changes = vec!["fees and discounts switch to the current calculation".to_owned()];
-        return Some(Step::Prices { text, changes });
-    }
-    if current.file == text {
-        return None;
-    }
-    let current = price_list::read_stored(&current.file).ok();
-    let changes = current.map_or(Vec::new(), |current| {
-        let mut changes = price_changes(&current, &desired.list);
-        changes.extend(other_changes(&current, &desired.list));
-        changes
-    });
     Some(Step::Prices { text, changes })
 }
 
@@ -368,7 +358,6 @@ fn other_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     changed.map(|(_, note)| note.to_owned()).collect()
 }
 
-/// Describes each price that changes.
 fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     let price = |list: &PriceList, category: Option<usize>, kind: &str| {
         let category = category?;
@@ -377,18 +366,13 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
         price.map(|price| list.currency().format_amount(price))
     };
     let mut changes = Vec::new();
-    let names = |list: &PriceList| {
-        let types = list.list.types.iter().map(|kind| kind.id.to_lowercase());
-        (list.categories.clone(), types.collect::<Vec<_>>())
-    };
     // Compare every category and ticket type of either list, so that added and removed prices are reported too.
     let [before, after] = [from, to].map(|list| onsale_units::text::Names::new(&list.categories));
-    let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
-    categories.extend(old_categories.into_iter().filter(|name| after.find(name).is_none()));
-    types.extend(old_types);
+    let removed = from.categories.iter().filter(|name| after.find(name).is_none());
     let mut seen = HashSet::new();
-    types.retain(|kind| seen.insert(kind.clone()));
-    for category in &categories {
+    let types = to.list.types.iter().chain(&from.list.types).map(|kind| kind.id.to_lowercase());
+    let types: Vec<String> = types.filter(|kind| seen.insert(kind.clone())).collect();
+    for category in to.categories.iter().chain(removed) {
         let rows = [(from, before.find(category)), (to, after.find(category))];
         for kind in &types {
             let prices = rows.map(|(list, row)| price(list, row, kind));

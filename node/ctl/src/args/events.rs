@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand};
 use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeChannel, PricedCategory, Span};
+use onsale_core::ids::SaleId;
 
 #[derive(Subcommand, Debug)]
 pub enum Events {
@@ -19,7 +20,7 @@ pub enum Events {
     /// Copy an event as a draft, and move all its dates to a new start.
     Copy {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         #[command(flatten)]
         copy: onsale_api::series::CopyEvent,
     },
@@ -28,7 +29,7 @@ pub enum Events {
     /// Show an event's seat counts, rules, quotas and note.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Change an event's details. A new date or venue notifies its buyers and offers them a refund.
     Change(Change),
@@ -37,12 +38,12 @@ pub enum Events {
     /// Permanently delete an event that has no orders.
     Delete {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Put an announced event on sale.
     Open {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Open it although it has no prices, because partners set their own.
         #[arg(long)]
         without_prices: bool,
@@ -50,27 +51,27 @@ pub enum Events {
     /// Pause sales. Buyers can still pay for existing holds.
     Pause {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Resume paused sales.
     Resume {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// End the sale. Buyers can still pay for existing holds.
     Close {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Unfreeze a sale that an internal error froze, skipping the command that caused the error.
     Release {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Move an event to another Raft group while it is on sale. Calls pause briefly.
     Move {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Group ID, from `groups list`.
         #[arg(long, value_name = "GROUP")]
         to: u32,
@@ -78,17 +79,17 @@ pub enum Events {
     /// Reset an event in test mode: release all sold seats and delete its orders.
     Reopen {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// List the rows of the seating plan, with seat names and the numbers that the API uses.
     Seats {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Take available seats off sale, for example `events block Hamlet Stalls/A/5-8 --for camera`.
     Block {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Seats by name (SECTION/ROW/SEAT, SECTION/ROW/FIRST-LAST or SECTION/ROW), or by number from 0 (SECTION:SEAT
         /// or SECTION:FIRST-LAST). `events seats` lists both.
         #[arg(required = true, value_parser = seats)]
@@ -100,7 +101,7 @@ pub enum Events {
     /// Put blocked seats back on sale.
     Unblock {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Seats, in the same format as for `events block`.
         #[arg(required_unless_present = "purpose", value_parser = seats)]
         seats: Vec<Seats>,
@@ -111,12 +112,12 @@ pub enum Events {
     /// List blocked seats by reason.
     Blocked {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Set the box office note that `events show` displays.
     Note {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Text of the note. An empty string removes it.
         note: String,
     },
@@ -125,17 +126,17 @@ pub enum Events {
     /// Forecast ticket sales and the time until the event sells out.
     Forecast {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// List other events that this event's buyers booked, from the index of the node at --url.
     Recommendations {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Propose prices from the forecast. Changes nothing.
     ProposePrices {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Category as NAME:PRICE:FLOOR:CAP:STEP in minor units, such as stalls:6500:4000:12000:500. Can be repeated.
         #[arg(long = "category", required = true, value_parser = priced)]
         categories: Vec<PricedCategory>,
@@ -143,7 +144,7 @@ pub enum Events {
     /// Approve or reject a price proposal. Approval updates the event's price list, if it has one.
     DecidePrices {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Proposal ID, from `events propose-prices`.
         proposal: String,
         /// Approve the proposal.
@@ -160,7 +161,7 @@ pub enum Events {
     /// Set the capacity of a standing section, also during the sale.
     Capacity {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Name of the section.
         section: String,
         /// New number of places.
@@ -192,7 +193,7 @@ pub enum Events {
 #[derive(ClapArgs, Debug)]
 pub struct Sections {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// Names of sections.
     #[arg(required_unless_present = "day")]
     pub sections: Vec<String>,
@@ -207,7 +208,7 @@ pub struct Sections {
 #[derive(clap::Args, Debug)]
 pub struct Revise {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// The whole new plan: a pretix plan, a sketch or a seat list.
     #[arg(long, value_name = "FILE", required_unless_present = "hall")]
     pub plan: Option<PathBuf>,
@@ -231,7 +232,7 @@ pub struct Revise {
 #[derive(clap::Args, Debug)]
 pub struct Relocate {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// The new hall: a pretix plan, a sketch or a seat list.
     #[arg(long, value_name = "FILE", required_unless_present = "hall")]
     pub plan: Option<PathBuf>,
@@ -316,7 +317,7 @@ pub struct Create {
 #[derive(ClapArgs, Debug)]
 pub struct Change {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// New name.
     #[arg(long)]
     pub name: Option<String>,
@@ -348,7 +349,7 @@ pub struct Change {
 #[derive(ClapArgs, Debug)]
 pub struct EditListing {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// Category, such as concert or theatre.
     #[arg(long)]
     pub kind: Option<String>,
@@ -379,7 +380,7 @@ pub struct EditListing {
 #[derive(ClapArgs, Debug)]
 pub struct SetRules {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     #[command(flatten)]
     pub rules: RuleChanges,
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use onsale_core::ids::SaleId;
 
 #[derive(Subcommand, Debug)]
 pub enum Nodes {
@@ -76,7 +77,7 @@ pub enum Nodes {
         accept_data_loss: bool,
         /// Accept the loss of an event that the command has reported. Can be repeated.
         #[arg(long, value_name = "EVENT")]
-        lose_event: Vec<u64>,
+        lose_event: Vec<SaleId>,
     },
     /// Permanently remove a drained node.
     Remove {

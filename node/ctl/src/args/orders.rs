@@ -1,12 +1,13 @@
 //! Arguments of `onsale ctl orders`, `holds`, `tickets` and `payments`.
 
 use clap::{Args as ClapArgs, Subcommand};
+use onsale_core::ids::SaleId;
 
 #[derive(ClapArgs, Debug, Default)]
 pub struct Search {
     /// Filter by event ID or unique name.
     #[arg(long)]
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     /// Filter by partner ID.
     #[arg(long)]
     pub partner: Option<u32>,
@@ -54,7 +55,7 @@ pub struct OrderOrHold {
     pub id: String,
     /// Event ID or unique name. Needed only if the ID is not in the index of the node at --url.
     #[arg(long)]
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
 }
 
 #[derive(Subcommand, Debug)]
@@ -75,7 +76,7 @@ pub enum Tickets {
     /// Verify a ticket code without checking the ticket in. Exits with 1 if it is not valid.
     Check {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The text in the ticket's QR code.
         code: String,
         /// Exit with 0 for an invalid ticket too, so that only a failed request stops a script.
@@ -85,7 +86,7 @@ pub enum Tickets {
     /// Print the public key that scanners use to verify the event's codes.
     Key {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
 }
 
@@ -94,19 +95,19 @@ pub enum Payments {
     /// List pending payments, pending refunds and unmatched funds.
     List {
         /// Event ID or unique name. Omit it to list payments received for unknown events.
-        event: Option<u64>,
+        event: Option<SaleId>,
     },
     /// Show an order's charges and the state of their refunds.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID.
         order: String,
     },
     /// Ask the provider again for refunds that have stopped.
     RetryRefund {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID, from `payments list`.
         #[arg(required_unless_present = "all")]
         order: Option<String>,
@@ -120,7 +121,7 @@ pub enum Payments {
     /// Record a refund that was made another way, so that the provider is not asked for it.
     RecordRefund {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID, from `payments list`.
         order: String,
         /// How the buyer was paid: from your own funds, or in the provider's dashboard.
@@ -145,7 +146,7 @@ pub enum Payments {
     /// Refund an unmatched payment.
     Refund {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Order ID, from `payments list`.
         order: String,
         /// The provider's charge ID, from `payments list`.

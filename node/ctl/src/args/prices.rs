@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
+use onsale_core::ids::SaleId;
 
 #[derive(Subcommand, Debug)]
 pub enum Prices {
@@ -19,19 +20,19 @@ pub enum Prices {
     /// Set an event's price list. Existing holds and orders keep their prices.
     Set {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Price list (TOML), such as `config/prices/theatre.toml`.
         file: PathBuf,
     },
     /// Show an event's revenue by category, ticket type and channel.
     Earned {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Print an event's price list as it was uploaded.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Print this version instead of the current one. Versions start at 1.
         #[arg(long)]
         version: Option<u32>,
@@ -45,7 +46,7 @@ pub struct Explain {
     /// Event ID or unique name. Uses its seating plan, start time, add-ons, promo codes and remaining budgets, as a hold
     /// would. Without it, only the file is read.
     #[arg(long)]
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     /// Tickets as `CATEGORY[:TYPE[:COUNT[:SECTION]]]`, such as Stalls:child:2. The type defaults to the first in the
     /// list. Without a section, no section rules apply. Can be repeated.
     #[arg(long = "ticket", required = true, value_name = "TICKETS")]

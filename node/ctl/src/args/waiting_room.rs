@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use onsale_api::requests::{Ceiling, QueueLane, TrustPurpose};
+use onsale_core::ids::SaleId;
 
 #[derive(Subcommand, Debug)]
 pub enum Queue {
@@ -15,17 +16,17 @@ pub enum Queue {
     /// Show a waiting room's visitor counts, admission rate and lanes.
     Show {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Stop admitting visitors. They keep their positions.
     Pause {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Resume admitting visitors.
     Resume {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Change admission limits and lane weights. Omitted values are kept.
     Set(SetQueue),
@@ -33,7 +34,7 @@ pub enum Queue {
     /// ticket limit for each inbox.
     Fair {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Treat every visitor alike, however many places one person takes.
         #[arg(long)]
         off: bool,
@@ -42,7 +43,7 @@ pub enum Queue {
     /// transfers.
     HighDemand {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Stop asking for a sign-in and names, and allow transfers. Ticket limits and real-name tickets stay.
         #[arg(long)]
         off: bool,
@@ -50,7 +51,7 @@ pub enum Queue {
     /// Show a message to the visitors who are waiting.
     Message {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The message, up to 600 bytes. An empty text removes it.
         text: String,
         /// Set only the translation into this language, such as zh. Without it, all translations are replaced.
@@ -60,7 +61,7 @@ pub enum Queue {
     /// Turn new visitors away, and continue admitting those who are waiting.
     Drain {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Accept new visitors again.
         #[arg(long)]
         undo: bool,
@@ -68,7 +69,7 @@ pub enum Queue {
     /// Reschedule the lobby and the sale. Possible until the lobby closes.
     Move {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Time at which the lobby opens, such as 2026-09-01T19:30:00Z.
         #[arg(long)]
         lobby_at: String,
@@ -79,14 +80,14 @@ pub enum Queue {
     /// Set the public random value (beacon) that the shuffle is waiting for.
     Beacon {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// 32 bytes in hexadecimal, such as the hash of a block mined after the lobby closed.
         beacon: String,
     },
     /// Remove a visitor who broke one of your rules.
     Remove {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// The partner's key for the visitor.
         visitor: String,
         /// Partner ID. Required if several partners use the same visitor key.
@@ -99,19 +100,19 @@ pub enum Queue {
     /// List the parties that wait for tickets of an event without a waiting room.
     WaitingList {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
     },
     /// Write the evidence of the shuffle to a file, for `onsale verify-queue`.
     Evidence {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Output file.
         file: PathBuf,
     },
     /// Accept tokens that a partner signs for the event. Omit --public-key to stop accepting them.
     Trust {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Partner ID, from `partners list`.
         #[arg(long)]
         partner: u32,
@@ -131,7 +132,7 @@ pub enum Queue {
 #[derive(ClapArgs, Debug)]
 pub struct Enable {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// Time at which the lobby opens, such as 2026-09-01T19:30:00Z.
     #[arg(long)]
     pub lobby_at: String,
@@ -171,7 +172,7 @@ pub struct Enable {
 #[derive(ClapArgs, Debug)]
 pub struct SetQueue {
     /// Event ID or unique name.
-    pub event: u64,
+    pub event: SaleId,
     /// Maximum number of visitors admitted per minute. Use `none` for no limit.
     #[arg(long)]
     pub per_minute: Option<Ceiling>,

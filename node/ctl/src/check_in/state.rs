@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
 use onsale_auth::secret;
+use onsale_core::ids::SaleId;
 use onsale_tickets::bundle::{OfflineBundle, Passage, Passed};
 use onsale_tickets::{Scanner, Verdict};
 use serde::{Deserialize, Serialize};
@@ -39,7 +40,7 @@ pub struct State {
 pub struct Bundle {
     scanner: Scanner,
     /// The cluster's time minus this computer's.
-    shift_ms: i64,
+    offset_ms: i64,
 }
 
 pub struct Decision {
@@ -56,20 +57,20 @@ struct Line {
 
 /// Saves a newly downloaded bundle and the clock offset.
 pub fn store(dir: &Path, api_key: &str, bundle: OfflineBundle) -> Result<Bundle> {
-    let shift_ms = bundle.contents.made_at_ms as i64 - files::now_ms() as i64;
+    let offset_ms = bundle.contents.made_at_ms as i64 - files::now_ms() as i64;
     write_bundle(dir, api_key, &bundle)?;
-    files::write_json(&dir.join(CLOCK), &shift_ms)?;
-    Bundle::new(bundle, shift_ms)
+    files::write_json(&dir.join(CLOCK), &offset_ms)?;
+    Bundle::new(bundle, offset_ms)
 }
 
 fn write_bundle(dir: &Path, api_key: &str, bundle: &OfflineBundle) -> Result<()> {
     let encrypted = secret::encrypt(api_key.as_bytes(), BUNDLE_CONTEXT, serde_json::to_vec(bundle)?);
     let encrypted = encrypted.context("cannot encrypt the offline bundle")?;
-    files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.to_be_bytes()[..], &encrypted[..]].concat())
+    files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.0.to_be_bytes()[..], &encrypted[..]].concat())
 }
 
 /// Returns the stored bundle, unless there is none or it was saved with another key.
-fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> Result<Option<OfflineBundle>> {
+fn read_bundle(dir: &Path, api_key: &str, event_id: SaleId) -> Result<Option<OfflineBundle>> {
     let (file, plain) = (dir.join(BUNDLE), dir.join(PLAIN_BUNDLE));
     if plain.exists() {
         write_bundle(dir, api_key, &files::read_json::<OfflineBundle>(&plain)?)?;
@@ -80,7 +81,7 @@ fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> Result<Option<Offlin
     }
     let bytes = files::read_bytes(&file, files::SAVED_BYTES_MAX)?;
     let (stored_id, encrypted) = bytes.split_first_chunk::<8>().context("the offline bundle is corrupt")?;
-    let stored_id = u64::from_be_bytes(*stored_id);
+    let stored_id = SaleId(u64::from_be_bytes(*stored_id));
     ensure!(
         stored_id == event_id,
         "{} is the data directory for event {stored_id}. Choose another with --data-dir",
@@ -94,19 +95,18 @@ fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> Result<Option<Offlin
 }
 
 impl Bundle {
-    fn new(bundle: OfflineBundle, shift_ms: i64) -> Result<Bundle> {
-        Ok(Bundle { scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?, shift_ms })
+    fn new(bundle: OfflineBundle, offset_ms: i64) -> Result<Bundle> {
+        Ok(Bundle { scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?, offset_ms })
     }
 
     fn apply(&mut self, line: &Line) {
         let mut passed = line.passed.clone();
-        passed.passage.at_ms = passed.passage.at_ms.saturating_add_signed(self.shift_ms);
+        passed.passage.at_ms = passed.passage.at_ms.saturating_add_signed(self.offset_ms);
         self.scanner.record_scan(&passed);
     }
 }
 
-fn passage(request: &Redeem, shift_ms: i64) -> Passage {
-    let at_ms = files::now_ms().saturating_add_signed(shift_ms);
+fn passage(request: &Redeem, at_ms: u64) -> Passage {
     Passage { scan_id: request.scan_id.unwrap_or(0), at_ms, gate: request.gate_name(), exit: request.exit }
 }
 
@@ -114,7 +114,7 @@ fn passage(request: &Redeem, shift_ms: i64) -> Passage {
 const JOURNAL_BYTES_MAX: usize = 1 << 30;
 
 impl State {
-    pub fn open(dir: PathBuf, api_key: &str, event_id: u64) -> Result<State> {
+    pub fn open(dir: PathBuf, api_key: &str, event_id: SaleId) -> Result<State> {
         std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
         let file = dir.join(JOURNAL);
         let lock = files::lock(&file)?;
@@ -127,8 +127,8 @@ impl State {
         let lines = lines.with_context(|| file.display().to_string())?;
         let mut state = State { dir, node: None, sent: 0, bundle: None, lines, journal, _lock: lock };
         if let Some(bundle) = read_bundle(&state.dir, api_key, event_id)? {
-            let shift_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
-            state.set_bundle(Bundle::new(bundle, shift_ms)?);
+            let offset_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
+            state.set_bundle(Bundle::new(bundle, offset_ms)?);
         }
         Ok(state)
     }
@@ -139,15 +139,16 @@ impl State {
 
     /// Installs a bundle and replays the journal on it, because the bundle may lack this gate's latest scans.
     pub(crate) fn set_bundle(&mut self, mut bundle: Bundle) {
-        self.lines.iter().for_each(|line| bundle.apply(line));
+        for line in &self.lines {
+            bundle.apply(line);
+        }
         self.bundle = Some(bundle);
     }
 
     /// Decides a scan offline.
     pub fn decide(&self, request: &Redeem) -> Result<Verdict> {
-        let bundle = self.bundle.as_ref();
-        let Bundle { scanner, shift_ms } = bundle.context("the gate has no offline bundle")?;
-        let passage = passage(request, *shift_ms);
+        let Bundle { scanner, offset_ms } = self.bundle.as_ref().context("the gate has no offline bundle")?;
+        let passage = passage(request, files::now_ms().saturating_add_signed(*offset_ms));
         // The claim is how the visitor identifies a ticket, such as by code or number.
         let claim = request.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
         let verdict = claim.map_or_else(Verdict::from, |claim| scanner.decide(&claim, &passage));
@@ -165,8 +166,8 @@ impl State {
     pub fn record(&mut self, request: &Redeem, decision: &Decision) -> Result<()> {
         let (verdict, is_offline) = (&decision.verdict, decision.is_offline);
         if verdict.passes {
-            let line =
-                Line { passed: Passed { ticket: verdict.ticket.clone(), passage: passage(request, 0) }, is_offline };
+            let passed = Passed { ticket: verdict.ticket.clone(), passage: passage(request, files::now_ms()) };
+            let line = Line { passed, is_offline };
             self.journal.write_all((serde_json::to_string(&line)? + "\n").as_bytes())?;
             self.journal.sync_data()?;
             self.bundle.iter_mut().for_each(|bundle| bundle.apply(&line));

@@ -7,6 +7,7 @@ use onsale_api::ledger::format_amount;
 use onsale_api::requests::{self, DebtPaid, DebtQuery, RefundPaid};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
+use onsale_core::ids::SaleId;
 use serde_json::Value;
 
 use crate::client::{Client, parameter};
@@ -18,7 +19,7 @@ pub enum Debts {
     /// List money owed to buyers: refunds by a seller or by bank transfer, vouchers of a cancelled event and resale profits.
     Owed {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Only this order ID, debt ID or voucher code.
         id: Option<String>,
         /// Only the refunds that this partner ID must pay. 0 is the organiser's counter.
@@ -28,7 +29,7 @@ pub enum Debts {
     /// Record that money owed to a buyer was paid. This does not move any money.
     MarkPaid {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Kind of debt.
         kind: DebtKind,
         /// Debt ID, as listed by `money owed`.
@@ -42,7 +43,7 @@ pub enum Debts {
     /// Record that a partner has paid all the refunds that it owes.
     MarkRefundsPaid {
         /// Event ID or unique name.
-        event: u64,
+        event: SaleId,
         /// Partner ID, or 0 for the organiser's counter.
         #[arg(long)]
         partner: u32,
@@ -108,7 +109,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
 }
 
 /// Reads all pages of the list.
-fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) -> anyhow::Result<Value> {
+fn list(client: &Client, event: SaleId, id: Option<u128>, partner_id: Option<u32>) -> anyhow::Result<Value> {
     let mut debts = Vec::new();
     loop {
         let query = DebtQuery { debt_id: id.map(id_text), partner_id, offset: debts.len() as u32 };
@@ -121,7 +122,7 @@ fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) 
     }
 }
 
-fn mark_paid(client: &Client, event_id: u64, id: &str, body: DebtPaid) -> anyhow::Result<Applied> {
+fn mark_paid(client: &Client, event_id: SaleId, id: &str, body: DebtPaid) -> anyhow::Result<Applied> {
     // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
     // route.
     if body.kind == DebtKind::Refund {

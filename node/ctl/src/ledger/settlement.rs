@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::SaleId;
 use serde_json::{Value, json};
 
 use crate::Output;
@@ -31,7 +32,7 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     }
     let mut events = events.to_vec();
     for event in &mut events {
-        let id = event["event_id"].as_u64().unwrap_or(0);
+        let id = SaleId(event["event_id"].as_u64().unwrap_or(0));
         event["performance"] = catalogue.title(id).into();
         for field in ["from", "until"] {
             let time = event[field].as_str();

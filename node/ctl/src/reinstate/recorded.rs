@@ -11,6 +11,7 @@ use onsale_api::requests::Reapply;
 use onsale_api::responses::{Reapplied, Reinstated};
 use onsale_api::sets::set_of;
 use onsale_api::text::id_text;
+use onsale_core::ids::SaleId;
 use onsale_map::CollectMap as _;
 
 use super::{Args, NEW_CODES, Remark, Report, record};
@@ -19,7 +20,7 @@ use crate::client::Client;
 
 /// The order IDs to skip in all events, each with the conflicting event and the reason. A season ticket, which has the
 /// same ID in all its events, and an exchange between events must be reinstated in all of them or in none.
-type Omitted = BTreeMap<String, (u64, String)>;
+type Omitted = BTreeMap<String, (SaleId, String)>;
 
 /// Replays the recordings, and returns the lines that have none.
 pub fn reapply(
@@ -45,7 +46,7 @@ pub fn reapply(
     }
     let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
         // The event in which a conflict arose still tries that order, so that it reports the reason.
-        let elsewhere = omitted.iter().filter(|(_, it)| it.0 != recorded.event_id);
+        let elsewhere = omitted.iter().filter(|(_, (event, _))| *event != recorded.event_id);
         let skip = elsewhere.map(|(id, _)| id).chain(&deleted);
         let request = Reapply {
             recording: recorded.recording.clone(),
@@ -64,7 +65,8 @@ pub fn reapply(
     while !is_settled {
         let before = omitted.len();
         for recorded in recordings {
-            let conflicts = send(recorded, &omitted, true)?.unfit.into_iter();
+            let dry_run = true;
+            let conflicts = send(recorded, &omitted, dry_run)?.unfit.into_iter();
             // The nil ID is not an order: see `refused`.
             for (id, reason) in conflicts.filter(|(id, _)| *id != id_text(0)) {
                 omitted.entry(id).or_insert((recorded.event_id, reason));
@@ -75,7 +77,7 @@ pub fn reapply(
 
     // Replay each recording, and report the outcome of each of its lines.
     let has_line =
-        |event_id: u64, id: &String| recordings.iter().any(|it| it.event_id == event_id && it.ids.contains(id));
+        |event_id: SaleId, id: &String| recordings.iter().any(|it| it.event_id == event_id && it.ids.contains(id));
     for (event_id, (recorded, lines)) in events {
         let mut result = send(recorded, &omitted, args.dry_run)?;
         // Drop a conflict about an order whose line is in another event, such as the new order of an exchange. It is
@@ -88,7 +90,7 @@ pub fn reapply(
             let id = line.id();
             let outcome = if let Some(reason) = result.unfit.get(&id) {
                 Err(reason.clone())
-            } else if let Some((other, reason)) = omitted.get(&id).filter(|it| it.0 != event_id) {
+            } else if let Some((other, reason)) = omitted.get(&id).filter(|(other, _)| *other != event_id) {
                 Err(if has_line(*other, &id) {
                     format!("it is a season ticket that has a conflict in event {other}")
                 } else {
@@ -111,8 +113,7 @@ pub fn reapply(
         let remark_if_unlisted = |(id, reason): (String, String)| {
             (!listed.contains(&id)).then(|| Remark { event_id, id, why: reason, ..Remark::default() })
         };
-        let conflicts = result.unfit.into_iter();
-        report.unfit.extend(conflicts.filter_map(remark_if_unlisted));
+        report.conflicts.extend(result.unfit.into_iter().filter_map(remark_if_unlisted));
         let new_codes = result.new_codes.into_iter().map(|id| (id, NEW_CODES.into()));
         report.new_codes.extend(new_codes.filter_map(remark_if_unlisted));
     }

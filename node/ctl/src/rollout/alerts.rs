@@ -74,12 +74,11 @@ impl Alerts {
         for name in &self.ignored {
             ensure!(rules.iter().any(|rule| is_named(rule, name)), "--ignore-alert: there is no alert {name:?}");
         }
-        let stops = |rule: &&Rule| {
+        let stops_rollout = |rule: &&Rule| {
             let is_ignored = self.ignored.iter().any(|name| is_named(rule, name));
             rule.state == "firing" && rule.name != WATCHDOG && !is_ignored
         };
-        let firing = rules.iter().filter(stops);
-        Ok(firing.map(|rule| format!("the alert {} is firing", rule.name)).collect())
+        Ok(rules.iter().filter(stops_rollout).map(|rule| format!("the alert {} is firing", rule.name)).collect())
     }
 }
 

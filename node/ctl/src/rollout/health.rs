@@ -60,7 +60,6 @@ pub struct Node {
 #[derive(Debug, Default)]
 pub(crate) struct Health {
     pub nodes: Vec<Node>,
-    /// The version of the replicated log's format.
     pub log_level: u32,
     /// The problems that forbid a restart.
     pub problems: Vec<String>,
@@ -74,13 +73,8 @@ impl Health {
         if problems.is_empty() {
             problems.extend(groups.iter().flat_map(stragglers));
         }
-        let nodes = sample.nodes.nodes.iter();
-        Health {
-            nodes: nodes.map(|view| node(view, sample)).collect(),
-            log_level: sample.nodes.log_level,
-            problems,
-            groups,
-        }
+        let nodes = sample.nodes.nodes.iter().map(|view| node(view, sample)).collect();
+        Health { nodes, log_level: sample.nodes.log_level, problems, groups }
     }
 
     pub fn node(&self, id: u64) -> Option<&Node> {
@@ -95,13 +89,13 @@ impl Health {
             && remaining.contains(&node.id)
             && node.started_s.is_none()
             // A node whose HTTP hangs may still vote, so every other node must have lost contact with a peer too.
-            && (self.nodes.iter()).all(|other| other.is_down || other.has_silent_peer)
+            && self.nodes.iter().all(|other| other.is_down || other.has_silent_peer)
         {
             return Ok(node);
         }
         self.check_healthy()?;
-        let root = self.groups.iter().find(|group| group.group_id == 0);
-        let root_leader = root.and_then(|root| root.leader);
+        let root_leader =
+            self.groups.iter().find(|it| it.group_id == onsale_map::ROOT_GROUP).and_then(|root| root.leader);
         let due = self.nodes.iter().filter(|it| remaining.contains(&it.id));
         let node = due.min_by_key(|node| (Some(node.id) == root_leader, node.id));
         let node = node.context("the remaining nodes are no longer in the cluster")?;
@@ -148,8 +142,7 @@ impl Health {
 }
 
 fn node(view: &NodeView, sample: &Sample) -> Node {
-    let scrape = sample.metrics.get(&view.node_id);
-    let scrape = scrape.and_then(|scrape| scrape.as_ref().ok());
+    let scrape = dashboard::scrape(sample, view.node_id);
     let address = view.http_address.as_str();
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     Node {
@@ -171,8 +164,7 @@ fn stragglers(group: &GroupView) -> Vec<String> {
         group.leader == Some(**id) || lag.is_some_and(|lag| lag <= LAG_MAX)
     };
     let behind = group.voters.iter().filter(|id| !keeps_up(id));
-    let message = |id| format!("group {}: node {id} has not caught up", group.group_id);
-    behind.map(message).collect()
+    behind.map(|id| format!("group {}: node {id} has not caught up", group.group_id)).collect()
 }
 
 #[cfg(test)]

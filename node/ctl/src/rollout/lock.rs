@@ -44,7 +44,8 @@ impl Lock {
         clients.insert(0, client);
         let holder = Holder { clients, id: format!("{:016x}", u64::from_le_bytes(random()?)) };
         holder.lock(TTL_S)?;
-        let ((stop, stopped), renewer) = (mpsc::channel(), holder.clone());
+        let (stop, stopped) = mpsc::channel();
+        let renewer = holder.clone();
         let thread = thread::Builder::new().spawn(move || {
             while stopped.recv_timeout(RENEWAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 renewer.lock(TTL_S).ok();
@@ -64,7 +65,7 @@ impl Drop for Lock {
             drop(stop);
             thread.join().ok();
         }
-        // If this fails, the lock expires.
+        // A TTL of 0 releases the lock. If this fails, it expires.
         self.holder.lock(0).ok();
     }
 }

@@ -6,36 +6,29 @@ use super::{align_right, new_table};
 
 pub fn forecast(forecast: &Forecast) -> String {
     let mut table = new_table(&["", "", "low", "high"]);
-    let mut row = |name: &str, value: String, low: String, high: String| {
-        table.add_row([name.to_owned(), value, low, high]);
-    };
-    let none = String::new;
-    row("event", forecast.event_id.to_string(), none(), none());
-    row("size", forecast.size.clone(), none(), none());
-    row("phase", forecast.phase.clone(), none(), none());
-    row("places", forecast.seats.to_string(), none(), none());
-    row("sold", forecast.sold.to_string(), none(), none());
-    row("held", forecast.held.to_string(), none(), none());
+    let value_row = |name: &str, value: String| [name.to_owned(), value, String::new(), String::new()];
+    table.add_row(value_row("event", forecast.event_id.to_string()));
+    table.add_row(value_row("size", forecast.size.clone()));
+    table.add_row(value_row("phase", forecast.phase.clone()));
+    table.add_row(value_row("places", forecast.seats.to_string()));
+    table.add_row(value_row("sold", forecast.sold.to_string()));
+    table.add_row(value_row("held", forecast.held.to_string()));
     let (model, note) = (forecast.model.as_deref().unwrap_or("none"), &forecast.note);
-    row("model", format!("{model}, {note}"), none(), none());
+    table.add_row(value_row("model", format!("{model}, {note}")));
     if let Some(Band { low, likely, high }) = &forecast.sell_out_in_s {
         let [low, likely, high] = [low, likely, high].map(|seconds| duration(*seconds));
-        row("sold out in", likely, low, high);
+        table.add_row(["sold out in".to_owned(), likely, low, high]);
     }
-    let closes = match forecast.closes_in_s {
-        Some(seconds) => duration(Some(seconds)),
-        None => "unknown".into(),
-    };
     for (name, band) in [
         ("sold in 1 minute", &forecast.sold_in_1m),
         ("sold in 10 minutes", &forecast.sold_in_10m),
         ("sold by close", &forecast.sold_by_close),
     ] {
         if let Some(Band { low, likely, high }) = band {
-            row(name, likely.to_string(), low.to_string(), high.to_string());
+            table.add_row([name.to_owned(), likely.to_string(), low.to_string(), high.to_string()]);
         }
     }
-    row("closes in", closes, none(), none());
+    table.add_row(value_row("closes in", forecast.closes_in_s.map_or("unknown".into(), |it| duration(Some(it)))));
     align_right(&mut table, &[2, 3]);
     table.to_string()
 }

@@ -37,8 +37,7 @@ pub fn orders(page: &OrderPage, catalogue: &Catalogue, details: &BTreeMap<String
         ]);
     }
     align_right(&mut table, &[1, 2, 5, 7]);
-    let next = page.next_page.as_deref();
-    paged(table, next, page.events_missing, page.events_elsewhere)
+    paged(table, page.next_page.as_deref(), page.events_missing, page.events_elsewhere)
 }
 
 pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
@@ -58,8 +57,7 @@ pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
         ]);
     }
     align_right(&mut table, &[1, 2, 5]);
-    let next = page.next_page.as_deref();
-    paged(table, next, page.events_missing, page.events_elsewhere)
+    paged(table, page.next_page.as_deref(), page.events_missing, page.events_elsewhere)
 }
 
 /// A sale at the counter has no buyer, which the API reports as the nil UUID.

@@ -8,8 +8,8 @@ use super::{align_right, new_table};
 pub fn payments(list: &Payments) -> String {
     let Payments { open, owing, unmatched, stopped, refused, payments } = list;
     let mut counts = format!("{open} pending at their provider, {owing} with a refund due, {unmatched} unmatched");
-    for it in refused {
-        counts += &format!("\n{}: {} refused the payment: {}", it.order_id, it.provider, it.refusal);
+    for payment in refused {
+        counts += &format!("\n{}: {} refused the payment: {}", payment.order_id, payment.provider, payment.refusal);
     }
     if payments.is_empty() {
         return counts;
@@ -40,9 +40,9 @@ pub fn charges(payments: &[Payment]) -> String {
         if charges.is_empty() {
             table.add_row(row(*amount, currency, "", "pending"));
         }
-        for it in charges {
-            table.add_row(row(it.amount, &it.currency, &it.charge, &it.state));
-            for note in refund_notes(it) {
+        for charge in charges {
+            table.add_row(row(charge.amount, &charge.currency, &charge.charge, &charge.state));
+            for note in refund_notes(charge) {
                 notes += &format!("\n{order_id}: {note}");
             }
         }
@@ -55,21 +55,21 @@ pub fn charges(payments: &[Payment]) -> String {
 fn refund_notes(charge: &Charge) -> Vec<String> {
     let mut notes = Vec::new();
     for (state, refunds) in [("has stopped", &charge.stopped_refunds), ("is delayed", &charge.delayed_refunds)] {
-        for it in refunds {
-            let amount = format_amount(it.amount, &charge.currency);
-            let mut note = format!("a refund of {amount} {state}: {}", it.reason);
-            if !it.request_id.is_empty() {
-                note += &format!(" (request ID {})", it.request_id);
+        for refund in refunds {
+            let amount = format_amount(refund.amount, &charge.currency);
+            let mut note = format!("a refund of {amount} {state}: {}", refund.reason);
+            if !refund.request_id.is_empty() {
+                note += &format!(" (request ID {})", refund.request_id);
             }
             notes.push(note);
         }
     }
-    for it in &charge.other_refunds {
-        let state = if it.has_failed { "failed" } else { "was made" };
-        let method = format!("{} {}", it.method, it.reference);
+    for refund in &charge.other_refunds {
+        let state = if refund.has_failed { "failed" } else { "was made" };
+        let method = format!("{} {}", refund.method, refund.reference);
         notes.push(format!(
             "a refund of {} {state} outside Onsale ({})",
-            format_amount(it.amount, &charge.currency),
+            format_amount(refund.amount, &charge.currency),
             method.trim_end()
         ));
     }

@@ -45,9 +45,7 @@ pub fn prices(report: &Report) -> String {
     };
     let fees = listed("fees", fees, fee_descriptions);
     let rules = listed("rules", rules, rule_descriptions);
-    let taxes = types.iter().zip(taxes);
-    let taxes: Vec<String> = taxes.map(|(kind, tax)| format!("{kind} {tax} %")).collect();
-    let taxes = taxes.join(", ");
+    let taxes = super::joined(types.iter().zip(taxes).map(|(kind, tax)| format!("{kind} {tax} %")), ", ");
     let mut text = format!("{table}\ntax: {taxes}\n{fees}\n{rules}");
     for (names, label) in
         [(without_price, "in the seating plan, but not priced"), (not_in_plan, "priced, but not in the seating plan")]
@@ -64,10 +62,8 @@ pub fn prices(report: &Report) -> String {
 
 /// Renders revenue by category, ticket type and channel, followed by the totals.
 pub fn earnings(earnings: &Earnings) -> String {
-    let money = |amount: i64| {
-        let currency = Currency { code: earnings.currency.clone(), exponent: earnings.decimals.into(), step: 1 };
-        currency.format_amount(amount)
-    };
+    let currency = Currency { code: earnings.currency.clone(), exponent: earnings.decimals.into(), step: 1 };
+    let money = |amount: i64| currency.format_amount(amount);
     let mut table = new_table(&["category", "type", "channel", "tickets", &earnings.currency]);
     for row in &earnings.earned {
         table.add_row([

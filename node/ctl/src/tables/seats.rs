@@ -35,22 +35,15 @@ const NAMES_MAX: usize = 12;
 
 fn names(places: &[Place]) -> String {
     let names = all_names(places);
-    match names.get(..NAMES_MAX) {
-        Some(first) if names.len() > NAMES_MAX => first.join(", ") + " and more",
-        _ => names.join(", "),
-    }
+    if names.len() > NAMES_MAX { names[..NAMES_MAX].join(", ") + " and more" } else { names.join(", ") }
 }
 
 fn all_names(places: &[Place]) -> Vec<&str> {
     places.iter().map(|place| &*place.name).collect()
 }
 
-/// Names the seats of an order or a hold.
 pub(crate) fn seat_list(places: &[Place]) -> String {
-    match places {
-        [] => String::new(),
-        places => format!("\nseats: {}", names(places)),
-    }
+    if places.is_empty() { String::new() } else { format!("\nseats: {}", names(places)) }
 }
 
 /// Lists the rows of a plan, with the names and numbers that `onsale ctl events block` accepts. Retired seats are left

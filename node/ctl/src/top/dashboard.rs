@@ -3,6 +3,7 @@
 
 use onsale_api::responses::{GroupList, NodeView, SeatCounts};
 use onsale_api::shedding::Class;
+use onsale_core::ids::SaleId;
 use serde::{Serialize, Serializer};
 
 use super::poll::{Event, Sample};
@@ -46,9 +47,9 @@ pub struct NodeRow {
     pub rejected_per_s: Option<f64>,
     /// Calls that ended without the sale accepting or rejecting them.
     pub undecided_per_s: Option<f64>,
-    #[serde(serialize_with = "bound")]
+    #[serde(serialize_with = "serialise_bound")]
     pub answer_p99_s: Option<f64>,
-    #[serde(serialize_with = "bound")]
+    #[serde(serialize_with = "serialise_bound")]
     pub sync_p99_s: Option<f64>,
     /// CPU usage, in cores.
     pub cpus: Option<f64>,
@@ -58,7 +59,7 @@ pub struct NodeRow {
 
 #[derive(Serialize)]
 pub struct EventRow {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     #[serde(skip)]
     pub starts_at: String,
@@ -72,14 +73,13 @@ pub struct EventRow {
 }
 
 /// Writes an infinite bucket bound as `+Inf`, like Prometheus. JSON would make it `null`, which means "no data".
-fn bound<S: Serializer>(seconds: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
+fn serialise_bound<S: Serializer>(seconds: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
     if seconds.is_some_and(f64::is_infinite) { serializer.serialize_str("+Inf") } else { seconds.serialize(serializer) }
 }
 
 impl Dashboard {
     /// Builds a dashboard. Rates cover the time since `before`.
     pub fn new(before: Option<&Sample>, now: &Sample) -> Dashboard {
-        let nodes = now.nodes.nodes.iter();
         let mut attention = cluster_problems(now);
         attention.extend(active_controls(now));
         attention.extend(backup_lag(now));
@@ -89,18 +89,17 @@ impl Dashboard {
                 attention.push(format!("event {}: {problem}", event.entry.event_id));
             }
         }
-        let events = now.events.iter();
         Dashboard {
             url: now.url.clone(),
             attention,
-            nodes: nodes.map(|node| node_row(node, before, now)).collect(),
-            events: events.map(|event| event_row(event, before)).collect(),
+            nodes: now.nodes.nodes.iter().map(|node| node_row(node, before, now)).collect(),
+            events: now.events.iter().map(|event| event_row(event, before)).collect(),
             other_events: now.other_events,
         }
     }
 }
 
-fn scrape(sample: &Sample, node: u64) -> Option<&Scrape> {
+pub(crate) fn scrape(sample: &Sample, node: u64) -> Option<&Scrape> {
     sample.metrics.get(&node)?.as_ref().ok()
 }
 
@@ -122,8 +121,8 @@ fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
         calls_per_s: per_s(ANSWERED, ""),
         rejected_per_s: per_s(ANSWERED, "outcome=\"rejected\""),
         undecided_per_s: per_s(ANSWERED, "outcome=\"undecided\""),
-        answer_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_gateway_answer_seconds")),
-        sync_p99_s: (interval.as_ref()).and_then(|it| it.p99("onsale_log_fsync_seconds")),
+        answer_p99_s: interval.as_ref().and_then(|it| it.p99("onsale_gateway_answer_seconds")),
+        sync_p99_s: interval.as_ref().and_then(|it| it.p99("onsale_log_fsync_seconds")),
         // A node that does not export CPU time must show as unknown, not as idle.
         cpus: cpu_seconds.and(per_s("process_cpu_seconds_total", "")),
         resident_bytes: latest.and_then(|latest| latest.sum("process_resident_memory_bytes")),
@@ -134,8 +133,7 @@ fn node_row(node: &NodeView, before: Option<&Sample>, now: &Sample) -> NodeRow {
 fn event_row(event: &Event, before: Option<&Sample>) -> EventRow {
     let event_id = event.entry.event_id;
     let orders_per_s = || {
-        let mut earlier = before?.events.iter();
-        let earlier = earlier.find(|earlier| earlier.entry.event_id == event_id)?;
+        let earlier = before?.events.iter().find(|earlier| earlier.entry.event_id == event_id)?;
         let (now, then) = (event.summary.as_ref()?, earlier.summary.as_ref()?);
         let placed = now.orders.checked_sub(then.orders)?;
         Some(placed as f64 / (event.at - earlier.at).as_secs_f64())
@@ -152,7 +150,6 @@ fn event_row(event: &Event, before: Option<&Sample>) -> EventRow {
     }
 }
 
-/// Lists the problems of nodes and Raft groups.
 pub(crate) fn cluster_problems(sample: &Sample) -> Vec<String> {
     let by_node = sample.nodes.nodes.iter().flat_map(|node| node_problems(node, sample));
     by_node.chain(group_problems(&sample.groups)).collect()
@@ -187,15 +184,15 @@ fn active_controls(sample: &Sample) -> Vec<String> {
         // calls are shed in order, so their count identifies the last one.
         manual = manual.max(count("onsale_shed_classes", "hand"));
         rolled_back = rolled_back.max(count("onsale_releases", "returned"));
-        if let last @ Some(_) = Class::from_depth(count("onsale_shed_classes", "pressure")) {
-            messages.push(format!("node {id} is shedding load automatically: {}", classes(last)));
+        if let Some(last) = Class::from_depth(count("onsale_shed_classes", "pressure")) {
+            messages.push(format!("node {id} is shedding load automatically: {}", classes(Some(last))));
         }
         if count("onsale_breakers_open", "") > 0 {
             messages.push(format!("node {id} has an open circuit breaker: see `onsale ctl breakers list`"));
         }
     }
-    if let last @ Some(_) = Class::from_depth(manual) {
-        messages.push(format!("shedding load manually: {}; see `onsale ctl shed`", classes(last)));
+    if let Some(last) = Class::from_depth(manual) {
+        messages.push(format!("shedding load manually: {}; see `onsale ctl shed`", classes(Some(last))));
     }
     if rolled_back > 0 {
         messages.push("a feature flag was rolled back: see `onsale ctl flags list`".into());
@@ -229,8 +226,7 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
         Some(Err(error)) if !is_silent => messages.push(format!("returns no metrics: {error}")),
         _ => {}
     }
-    let lines = messages.iter().map(|problem| format!("node {id} {problem}"));
-    lines.collect()
+    messages.iter().map(|problem| format!("node {id} {problem}")).collect()
 }
 
 /// Describes a node's failing connections, unless another node has more. Both ends report each failure: if nodes 1 and
@@ -253,8 +249,7 @@ fn group_problems(list: &GroupList) -> Vec<String> {
     let leaderless: Vec<String> = leaderless.map(|group| group.group_id.to_string()).collect();
     let mut messages = Vec::new();
     if !leaderless.is_empty() {
-        let groups = leaderless.join(", ");
-        messages.push(format!("groups without a leader: {groups}"));
+        messages.push(format!("groups without a leader: {}", leaderless.join(", ")));
     }
     for group in &list.groups {
         // `digest` is the result of comparing the replicas' state hashes. It is disputed if no majority agrees.

@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 use onsale_api::platform_problems::PlatformProblem;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, GroupList, NodeList, Queue};
+use onsale_core::ids::SaleId;
 
 use super::scrape::Scrape;
 use crate::catalogue::{Catalogue, start_ms};
@@ -52,13 +53,13 @@ pub struct Poller {
     /// The addresses to try if the current node does not respond.
     fallbacks: Vec<String>,
     /// The events given on the command line.
-    selected: Vec<u64>,
+    selected: Vec<SaleId>,
     catalogue: Catalogue,
     catalogue_at: Option<Instant>,
 }
 
 impl Poller {
-    pub fn new(client: &Client, selected: Vec<u64>) -> Poller {
+    pub fn new(client: &Client, selected: Vec<SaleId>) -> Poller {
         Poller {
             client: client.with_timeout(CALL_TIMEOUT),
             fallbacks: Vec::new(),
@@ -70,10 +71,8 @@ impl Poller {
 
     /// Like `poll`, but first refreshes a stale catalogue, which determines the busiest events.
     pub(crate) fn poll_with_catalogue(&mut self) -> Result<Sample> {
-        let age = self.catalogue_at.map(|at| at.elapsed());
-        if age.is_none_or(|age| age > CATALOGUE_TTL) {
-            let catalogue = Catalogue::read(&self.client);
-            self.catalogue.0.extend(catalogue.0);
+        if self.catalogue_at.is_none_or(|at| at.elapsed() > CATALOGUE_TTL) {
+            self.catalogue.0.extend(Catalogue::read(&self.client).0);
             self.catalogue_at = Some(Instant::now());
         }
         self.poll()
@@ -93,7 +92,7 @@ impl Poller {
             let metrics: Vec<_> = metrics.collect();
             let events = entries.into_iter().map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
-            let groups = client.send(&api::ListGroups { query: Default::default() });
+            let groups = client.send(&api::list_groups());
             let metrics = metrics.into_iter().map(|(id, task)| (id, join(task)));
             let events = events.into_iter().map(join);
             (groups, metrics.collect(), events.collect())
@@ -139,8 +138,8 @@ fn fallbacks(url: &str, addresses: Vec<String>) -> Vec<String> {
 }
 
 /// Returns the events to show, and the number of others that are not closed.
-fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> Result<(Vec<EventEntry>, usize)> {
-    let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
+fn choose(list: EventList, selected: &[SaleId], catalogue: &Catalogue) -> Result<(Vec<EventEntry>, usize)> {
+    let is_listed = |id: &&SaleId| list.events.iter().any(|entry| entry.event_id == **id);
     if let Some(id) = selected.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");
     }
@@ -149,16 +148,12 @@ fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> Result<(V
     let mut events = list.events;
     events.retain(|entry| selected.contains(&entry.event_id) || selected.is_empty() && is_open(entry));
     events.sort_by_key(|entry| {
-        let stage = match catalogue.phase(entry.event_id) {
-            "closed" | "cancelled" => 2,
-            "announced" => 1,
-            _ => 0,
-        };
+        let phase = catalogue.phase(entry.event_id);
+        let is_finished = matches!(phase, "closed" | "cancelled");
         let id = entry.event_id;
         let demand = Reverse(catalogue.0.get(&id).map_or(0, |it| it.popularity));
-        // Finished sales come last. Demand outranks the stage, because an event that is only announced can already have
-        // a full waiting room.
-        (stage == 2, demand, stage, start_ms(entry), Reverse(id))
+        // Demand outranks being on sale, because an announced event can already have a full waiting room.
+        (is_finished, demand, phase == "announced", start_ms(entry), Reverse(id))
     });
     events.truncate(EVENTS_MAX);
     let others = open - events.iter().filter(|entry| is_open(entry)).count();
@@ -202,20 +197,21 @@ mod tests {
     #[test]
     fn the_busiest_events_are_shown_unless_others_are_named() {
         let entry = |event_id| EventEntry {
-            event_id,
+            event_id: SaleId(event_id),
             state: if event_id == 20 { "closed" } else { "opened" }.into(),
             ..EventEntry::default()
         };
         let sales = [(1, "open", 5), (2, "announced", 9), (18, "announced", 0), (19, "cancelled", 99)];
         let sales = sales.map(|(id, phase, popularity)| {
             let listed = CatalogueEntry { phase: phase.into(), popularity, ..CatalogueEntry::default() };
-            (id, listed)
+            (SaleId(id), listed)
         });
         let catalogue = Catalogue(sales.into());
         let chosen = |selected: &[u64]| {
             let events = (1..=20).map(entry).collect();
-            let (entries, others) = choose(EventList { events, next_page: None }, selected, &catalogue).ok()?;
-            Some((entries.iter().map(|entry| entry.event_id).collect(), others))
+            let selected = Vec::from_iter(selected.iter().copied().map(SaleId));
+            let (entries, others) = choose(EventList { events, next_page: None }, &selected, &catalogue).ok()?;
+            Some((entries.iter().map(|entry| entry.event_id.0).collect(), others))
         };
         // Events 2 and 1 have demand. The newest of the rest follow, except 18 (announced) and 19 (cancelled).
         let busiest: Vec<u64> = [2, 1].into_iter().chain((8..=17).rev()).collect();

@@ -18,18 +18,15 @@ impl Scrape {
                 && let Ok(value) = value.parse()
             {
                 let (name, labels) = series.split_once('{').unwrap_or((series, ""));
-                let entries = samples.entry(name.to_owned()).or_default();
-                entries.push((labels.to_owned(), value));
+                samples.entry(name.to_owned()).or_default().push((labels.to_owned(), value));
             }
         }
-        let at = Instant::now();
-        Scrape { at, samples }
+        Scrape { at: Instant::now(), samples }
     }
 
     /// Sums a metric's series; `None` if the node has no such metric.
     pub fn sum(&self, name: &str) -> Option<f64> {
-        let exists = self.samples.contains_key(name);
-        exists.then(|| self.sum_with(name, ""))
+        self.samples.contains_key(name).then(|| self.sum_with(name, ""))
     }
 
     /// Returns a label's value in the metric's first series.
@@ -81,8 +78,7 @@ impl<'a> Interval<'a> {
 
     /// Returns the bound of the bucket with the 99th percentile; `None` if nothing was observed.
     pub fn p99(&self, histogram: &str) -> Option<f64> {
-        let before = self.before.buckets(histogram);
-        let before = before.map(|(bound, count)| (bound, -count));
+        let before = self.before.buckets(histogram).map(|(bound, count)| (bound, -count));
         // Subtract the earlier counts. A bound's bits serve as its key, because positive floats sort as their bits do.
         let mut increase: BTreeMap<u64, f64> = BTreeMap::new();
         for (bound, count) in self.after.buckets(histogram).chain(before) {

@@ -14,7 +14,7 @@ use onsale_api::privacy::{Person, answers};
 use onsale_api::problem::Problem;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
-use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 use onsale_core::ticket::Ticket;
@@ -40,8 +40,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
 impl BoxOfficeAdmin {
     async fn list_questions(&self, _: &Call, ListQuestions { event_id }: ListQuestions) -> Answer<EventQuestions> {
         let read = self.node.query(event_id, |sale, _| {
-            let questions = sale.options().questions.iter().cloned();
-            let questions = questions.map(|it| EventQuestion {
+            let questions = sale.options().questions.iter().cloned().map(|it| EventQuestion {
                 id: it.id,
                 label: it.label,
                 kind: it.kind.name(),
@@ -109,17 +108,22 @@ impl BoxOfficeAdmin {
     }
 }
 
-async fn current(node: &LocalNode, event_id: u64, order: OrderId, decryptor: Decryptor) -> Answer<Vec<QuestionAnswer>> {
+async fn current(
+    node: &LocalNode,
+    event_id: SaleId,
+    order: OrderId,
+    decryptor: Decryptor,
+) -> Answer<Vec<QuestionAnswer>> {
     let encrypted = node.query(event_id, move |sale, _| sale.answers(order)).await?;
     Ok(decryptor.answers(&encrypted).map_err(Problem::rejected)?)
 }
 
-/// Refuses a sale at the counter that lacks a required answer, unless its tickets are given away.
+/// Refuses a sale at the counter that lacks a required answer, unless its tickets are complimentary.
 pub(crate) fn check_required(sale: &Sale, hold: HoldId, answered: &[(u16, String)]) -> Result<(), Problem> {
-    let is_given = sale.price_of_hold(hold).is_some_and(|it| {
+    let is_complimentary = sale.price_of_hold(hold).is_some_and(|it| {
         it.price.total == 0 && it.price_list.list.prices.iter().flatten().flatten().any(|price| *price > 0)
     });
-    match sale.unanswered_question(hold, answered).filter(|_| !is_given) {
+    match sale.unanswered_question(hold, answered).filter(|_| !is_complimentary) {
         Some(question) => Err(Problem::bad_request(answers::missing(&question.label))),
         None => Ok(()),
     }
@@ -128,7 +132,7 @@ pub(crate) fn check_required(sale: &Sale, hold: HoldId, answered: &[(u16, String
 /// Checks and encrypts changes to the answers of an order, which need not exist yet.
 pub(crate) async fn command(
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     order: OrderId,
     partner: PartnerId,
     changes: &[NewAnswer],
@@ -138,8 +142,7 @@ pub(crate) async fn command(
     let places = answers::apply(&questions, &old, changes).map_err(Problem::bad_request)?;
     let mut answers = Vec::new();
     for (place, all) in places {
-        let person = Person::from_answers(all);
-        answers.push((place, node.encrypt_person(event_id, partner, &person).await?));
+        answers.push((place, node.encrypt_person(event_id, partner, &Person::from_answers(all)).await?));
     }
     if answers.to_bytes().len() > COMMAND_BYTES_MAX {
         return Err(onsale_admin::commands::too_long().into());
@@ -172,7 +175,7 @@ impl EncryptedForDoor {
 
     /// Changes whenever the result of `decrypt` may have changed.
     pub fn fingerprint(&self) -> (&[String], Vec<u128>) {
-        (&self.question_ids, self.envelopes.iter().map(|it| it.1.fingerprint).collect())
+        (&self.question_ids, self.envelopes.iter().map(|(_, it)| it.fingerprint).collect())
     }
 
     pub(crate) fn decrypt(&self, decryptor: &Decryptor) -> Result<Vec<QuestionAnswer>, Rejection> {

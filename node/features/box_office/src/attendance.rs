@@ -19,6 +19,7 @@ use onsale_domain::command::Service;
 use onsale_domain::orders::TicketIndexKey;
 use onsale_tickets::TicketId;
 
+use crate::check_in::with_gate_name;
 use crate::{BoxOfficeAdmin, pairing};
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
@@ -50,7 +51,6 @@ impl BoxOfficeAdmin {
             });
             (counts, next) = page.await?;
         }
-        // Collect the names of all entrances that the entry rules mention.
         let doors = self.node.read(&replica, |sale, _| {
             let rules = &sale.policy().entry.rules;
             (BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone())), sale.reserved_doors().to_vec())
@@ -85,7 +85,7 @@ impl BoxOfficeAdmin {
         while let Some(from) = next {
             let (tickets, after) = self.node.read(&replica, move |sale, _| tickets_inside(sale, from)).await?;
             checked_out += tickets.len();
-            self.node.run_service(event_id, IdempotencyKey(0), Service::CheckOut { tickets }).await?;
+            self.node.run_service(event_id, IdempotencyKey::NONE, Service::CheckOut { tickets }).await?;
             next = after;
         }
         Ok(CheckedOut { checked_out })
@@ -105,9 +105,7 @@ impl BoxOfficeAdmin {
         };
         let command = self.node.query(event_id, move |sale, _| {
             let ticket = TicketId::find(sale, event_id, &request.ticket)?;
-            let earlier = sale.ticket_record(ticket).map_or(&[][..], |record| &record.scans);
-            let rules = &sale.policy().entry;
-            let scan = scan.map(|scan| (scan.id, onsale_tickets::gate_name(rules, earlier, &scan)));
+            let scan = scan.map(|scan| (scan.id, with_gate_name(sale, ticket, scan).gate));
             Some(Service::UndoScan { ticket, scan })
         });
         let command = command.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownTicket))?;

@@ -9,6 +9,7 @@ use onsale_api::operation::Reply;
 use onsale_api::operations::box_office::badges::PrintBadges;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_delivery::order_details::WholeOrder;
 use onsale_domain::Sale;
@@ -34,7 +35,6 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
 impl BoxOfficeAdmin {
     /// Returns a PDF with the badges sorted by name.
     async fn print_badges(&self, call: &Call, PrintBadges { event_id, query }: PrintBadges) -> Answer<Reply> {
-        let key = call.key;
         if query.codes && !call.caller.role.may(Right::SellAtCounter) {
             return Err(Problem::new(Reason::Forbidden, "printing ticket codes needs the right counter:sell").into());
         }
@@ -46,36 +46,36 @@ impl BoxOfficeAdmin {
         }
         let start = query.first_order.unwrap_or(1).saturating_sub(1);
         let end = query.last_order.unwrap_or(count).min(count);
-        let (mut parties, mut total) = (Vec::new(), 0);
+        let (mut orders, mut total) = (Vec::new(), 0);
         for first in (start..end).step_by(ORDERS_PER_READ) {
             let question = query.question.clone();
             let read = self.node.read(&replica, move |sale, _| {
                 let indexes = (first..end).take(ORDERS_PER_READ);
-                Vec::from_iter(indexes.filter_map(|it| Party::read(sale, it, question.as_slice())))
+                Vec::from_iter(indexes.filter_map(|it| BadgeOrder::read(sale, it, question.as_slice())))
             });
             let found = read.await?;
             total += found.iter().map(|it| it.answers.len()).sum::<usize>();
             if total > BADGES_MAX {
                 return Err(Problem::bad_request(message!("badges.many", BADGES_MAX)).into());
             }
-            parties.extend(found);
+            orders.extend(found);
         }
         if total == 0 {
             return Err(Problem::bad_request(message!("badges.none")).into());
         }
         self.node.audit_read(event_id, DisclosureKind::List).await?;
-        let venue = self.venue(&replica, key).await?;
+        let venue = self.venue(&replica, call.key).await?;
         let (title, decryptor) = (self.node.event_entry(event_id)?.name, self.node.decryptor(event_id));
         let resources = Arc::clone(self.node.dispatcher().resources());
         let print = move || {
             let mut badges = Vec::with_capacity(total);
-            for party in parties {
+            for order in orders {
                 let key: Option<&EventKey> = query.codes.then_some(&venue.key);
-                badges.extend(party.badges(event_id, &venue.map, key, &decryptor)?);
+                badges.extend(order.badges(event_id, &venue.map, key, &decryptor)?);
             }
             badges.sort_by_cached_key(|it| (it.name.is_empty(), fold(&it.name)));
-            let texts = badges.iter().flat_map(|it| [&it.name, &it.subtitle, &it.product]);
-            for text in texts {
+            // This check reports a text that the fonts cannot print to the event's staff.
+            for text in badges.iter().flat_map(|it| [&it.name, &it.subtitle, &it.product]) {
                 resources.printer.can_print(text, Some(event_id));
             }
             Ok(resources.printer.print_badges(&title, &badges))
@@ -86,25 +86,25 @@ impl BoxOfficeAdmin {
 }
 
 /// An order with only the tickets that get a badge, and the answer for each.
-struct Party {
+struct BadgeOrder {
     order: WholeOrder,
     answers: Vec<EncryptedForDoor>,
 }
 
-impl Party {
-    fn read(sale: &Sale, index: u32, question_ids: &[String]) -> Option<Party> {
+impl BadgeOrder {
+    fn read(sale: &Sale, index: u32, question_ids: &[String]) -> Option<BadgeOrder> {
         let mut order = WholeOrder::of(sale, sale.nth_order(index)?)?;
         let add_ons = &sale.inventory().additions;
         let is_add_on = |section| add_ons.iter().any(|it| it.section == section);
         order.tickets.retain(|it| !it.listed.is_blocked && !is_add_on(it.ticket.place.section));
         let tickets = order.tickets.iter();
         let answers = tickets.map(|it| EncryptedForDoor::select(sale, &it.ticket, question_ids.to_vec())).collect();
-        Some(Party { order, answers })
+        Some(BadgeOrder { order, answers })
     }
 
     fn badges(
         mut self,
-        event_id: u64,
+        event_id: SaleId,
         map: &SeatMap,
         key: Option<&EventKey>,
         decryptor: &Decryptor,

@@ -1,7 +1,7 @@
 //! Checks tickets in at the gates, builds the bundle ([`Kit`]) with which scanners work offline, and records their
 //! uploaded scans. A conflict is an offline scan that the sale would have refused.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
 use futures::future::BoxFuture;
@@ -16,9 +16,9 @@ use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
 use onsale_api::responses::{Conflict, Uploaded};
-use onsale_api::timestamp;
+use onsale_api::text::time_text;
 use onsale_core::check_in::{Reason, Scan};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 use onsale_domain::Sale;
@@ -36,6 +36,7 @@ use crate::real_names::HolderRecord;
 use crate::{BoxOfficeAdmin, pairing};
 
 const VENUES_MAX: usize = 64;
+const TWO_WEEKS_MS: u64 = 14 * 86_400_000;
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::upload_scans);
@@ -60,7 +61,7 @@ fn offline_rules(sale: &Sale, now_ms: u64) -> Vec<Way> {
     let is_needed = |section: u16| {
         sale.slot(section).is_none_or(|slot| {
             let [_, held, sold] = sale.slot_tally(section);
-            held + sold > 0 || slot.starts_ms.abs_diff(now_ms) < 14 * 86_400_000
+            held + sold > 0 || slot.starts_ms.abs_diff(now_ms) < TWO_WEEKS_MS
         })
     };
     let rules = sale.policy().entry.rules.iter();
@@ -72,7 +73,7 @@ impl BoxOfficeAdmin {
     /// Returns an event's ticket keys and seat names. Creates its ticket secret on first use.
     pub fn venue<'a>(&'a self, replica: &'a SaleHandle, key: IdempotencyKey) -> BoxFuture<'a, Answer<Arc<Venue>>> {
         Box::pin(async move {
-            let event_id = replica.id().0;
+            let event_id = replica.id();
             let (secret, version) = self.node.read(replica, |it, _| (it.ticket_secret(), it.plan_version())).await?;
             let secret = match secret {
                 Some(secret) => secret,
@@ -121,11 +122,10 @@ impl BoxOfficeAdmin {
     ///
     /// Any replica may try to admit a ticket, because the log has the final say. Only the leader refuses one, because a
     /// follower may not know the ticket yet.
-    pub(crate) async fn redeem(&self, event_id: u64, key: IdempotencyKey, request: Redeem) -> Answer<Verdict> {
+    pub(crate) async fn redeem(&self, event_id: SaleId, key: IdempotencyKey, request: Redeem) -> Answer<Verdict> {
         let mut replica = self.node.replica(event_id)?;
         let venue = self.venue(&replica, key).await?;
-        // The claim is what the visitor presents: a barcode, a ticket number, a name, or a wristband or card
-        // (`Medium`).
+        // The claim is what the visitor presents: a barcode, a ticket number, a name, or a wristband (`Medium`).
         let mut claim =
             request.claim_at(event_id, |code| venue.codes.verify(code, self.node.now_ms(), 0).map(Claim::Code));
         // Unless the input is one of our own codes, look it up among the imported barcodes, which can resemble a ticket
@@ -186,7 +186,7 @@ impl BoxOfficeAdmin {
                     .zip(typed)
                     .and_then(|(id, typed)| id.number_refusal(event_id, &typed, sale.number_endings(id.number)));
                 let verdict = refusal.unwrap_or(verdict);
-                let scan = id.map(|id| (id, with_gate_name(sale, id, scan)));
+                let scan = id.map(|id| (id, with_gate_name(sale, id.number, scan)));
                 (HolderRecord::read(sale, &verdict), verdict, scan)
             };
             let (holder, verdict, scan) = self.node.read(&replica, check).await?;
@@ -198,17 +198,16 @@ impl BoxOfficeAdmin {
                 _ => replica = self.node.fresh_replica(event_id).await?,
             }
         }
-        let message = message!("gate.limit");
-        Ok(Verdict::refusal(Reason::Rules, message))
+        Ok(Verdict::refusal(Reason::Rules, message!("gate.limit")))
     }
 
-    /// Returns whether programs may omit a number's letters: in a trial on loopback, or as an upgrade has kept it.
+    /// Returns whether programs may omit a number's check letters: on a local trial node, or by a kept default.
     fn accepts_bare_numbers(&self) -> bool {
         self.node.parts.settings.has_local_console || self.node.map().keeps(onsale_map::KeptDefault::BareNumbers)
     }
 
     /// Refuses a typed number without letters if it is that of a valid ticket.
-    async fn bare_number_refusal(&self, event_id: u64, typed: Option<String>) -> Answer<Option<Verdict>> {
+    async fn bare_number_refusal(&self, event_id: SaleId, typed: Option<String>) -> Answer<Option<Verdict>> {
         let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else { return Ok(None) };
         let check = move |sale: &Sale, _: u64| {
             let number = TicketId::find(sale, event_id, &text)?;
@@ -225,7 +224,7 @@ impl BoxOfficeAdmin {
     /// keyed hash by which one can be found. An exact match excludes all others.
     async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
         let Some(master) = self.node.event_master_key(replica).await? else { return Ok(Vec::new()) };
-        let event_id = replica.id().0;
+        let event_id = replica.id();
         let mut exact = master.equivalent_tags(event_id, Field::Name, name).into_iter();
         let find_exact = move |sale: &Sale, _| exact.find(|tag| sale.tickets_by_holder(*tag).next().is_some());
         if let Some(tag) = self.node.read(replica, find_exact).await? {
@@ -233,8 +232,7 @@ impl BoxOfficeAdmin {
         }
         // Tags only narrow down the candidates, so decrypt each one and compare the names.
         let mut found = BTreeSet::new();
-        let tags = master.name_tags(event_id, name);
-        for tag in tags.into_iter().chain([Tags::UNFOLDED]) {
+        for tag in master.name_tags(event_id, name).into_iter().chain([Tags::UNFOLDED]) {
             let mut next = Some(0);
             while let Some(from) = next {
                 let (page, after) = self.node.read(replica, move |sale, _| holders(sale, tag, from)).await?;
@@ -251,11 +249,11 @@ impl BoxOfficeAdmin {
     }
 
     /// Returns whether the sale accepted the scan.
-    async fn record_scan(&self, event_id: u64, id: TicketId, scan: Scan) -> Answer<bool> {
+    async fn record_scan(&self, event_id: SaleId, id: TicketId, scan: Scan) -> Answer<bool> {
         let record = Service::RecordScan { ticket: id.number, generation: id.generation, scan };
         let refusals = [Rejection::EntryRefused, Rejection::UnknownTicket, Rejection::TooMuchToKeep { max: 0 }]
             .map(|rejection| Problem::rejected(rejection).reason);
-        match self.node.run_service(event_id, IdempotencyKey(0), record).await {
+        match self.node.run_service(event_id, IdempotencyKey::NONE, record).await {
             Ok(_) => Ok(true),
             Err(Refusal::Problem(problem)) if refusals.contains(&problem.reason) => Ok(false),
             Err(error) => Err(error),
@@ -266,19 +264,17 @@ impl BoxOfficeAdmin {
     async fn upload_scans(&self, call: &Call, UploadScans { event_id, body }: UploadScans) -> Answer<Uploaded> {
         let upload = body.checked()?;
         pairing::check_gates(&self.node, &call.caller, upload.scans.iter().map(|scan| scan.passage.gate.as_str()))?;
-        // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency. If
-        // the gate's clock appears 5,300 ms behind, each scan moves 5,000 ms later.
+        // Correct the scans' times by the gate's clock skew, truncated to whole seconds to ignore network latency.
         let shift_ms = upload
             .clock_ms
             .map_or(0, |clock_ms| (self.node.now_ms() as i64).saturating_sub_unsigned(clock_ms) / 1_000 * 1_000);
         let (replica, total) = (self.node.fresh_replica(event_id).await?, upload.scans.len());
         let scans = self.node.read(&replica, move |sale, _| {
-            let scans = upload.scans.into_iter();
-            let scans = scans.filter_map(|Passed { ticket, passage }| {
+            let scans = upload.scans.into_iter().filter_map(|Passed { ticket, passage }| {
                 let id: TicketId = ticket.parse().ok()?;
                 let at_ms = passage.at_ms.saturating_add_signed(shift_ms);
                 let scan = Scan { at_ms, is_offline: true, ..Scan::from(&passage) };
-                id.matches_order(sale.nth_order(id.number.order)?).then(|| (id, with_gate_name(sale, id, scan)))
+                id.matches_order(sale.nth_order(id.number.order)?).then(|| (id, with_gate_name(sale, id.number, scan)))
             });
             scans.collect::<Vec<_>>()
         });
@@ -338,8 +334,7 @@ impl BoxOfficeAdmin {
         call: &Call,
         GetOfflineBundle { event_id }: GetOfflineBundle,
     ) -> Answer<OfflineBundle> {
-        let mut season_codes = std::collections::BTreeMap::new();
-        let mut number_generations = std::collections::BTreeMap::new();
+        let (mut season_codes, mut number_generations) = (BTreeMap::new(), BTreeMap::new());
         let replica = self.node.fresh_replica(event_id).await?;
         let venue = self.venue(&replica, call.key).await?;
         let mut bundle = self.empty_offline_bundle(&replica, &venue).await?;
@@ -349,13 +344,13 @@ impl BoxOfficeAdmin {
             let map = Arc::clone(&venue.map);
             let page = self.node.read(&replica, move |sale, _| {
                 let tickets = numbers.filter_map(|number| sale.tickets(sale.nth_order(number)?).ok());
-                let tickets = Vec::from_iter(tickets.flatten());
-                let codes = Vec::from_iter(
-                    tickets.iter().map(|it| (season_code_hash(sale, it), it.number, sale.number_generation(it.number))),
-                );
-                std::iter::zip(bundle_entries(sale, &map, tickets.into_iter()), codes)
+                Vec::from_iter(tickets.flatten().map(|ticket| {
+                    let (number, listed) = (ticket.number, bundle_entry(sale, &map, &ticket));
+                    let holder = sale.holder(number).cloned();
+                    (number, listed, holder, season_code_hash(sale, &ticket), sale.number_generation(number))
+                }))
             });
-            for ((listed, holder), (code, number, generation)) in page.await? {
+            for (number, listed, holder, code, generation) in page.await? {
                 if generation > 0 {
                     number_generations.insert(TicketId::short(number), generation);
                 }
@@ -382,23 +377,13 @@ fn holders(sale: &Sale, tag: Tag, from: u32) -> (Vec<Arc<Envelope>>, Option<u32>
     (page, numbers.next())
 }
 
-/// Returns the offline bundle's entry for each ticket, with its holder still encrypted.
-fn bundle_entries(
-    sale: &Sale,
-    map: &SeatMap,
-    tickets: impl Iterator<Item = Ticket>,
-) -> Vec<(Listed, Option<Arc<Envelope>>)> {
-    let list = |ticket: Ticket| {
-        let listed =
-            Listed { place: ticket_seat_name(map, ticket.place, ticket.last_section), ..Listed::of(sale, &ticket) };
-        (listed, sale.holder(ticket.number).cloned())
-    };
-    tickets.map(list).collect()
+fn bundle_entry(sale: &Sale, map: &SeatMap, ticket: &Ticket) -> Listed {
+    Listed { place: ticket_seat_name(map, ticket.place, ticket.last_section), ..Listed::of(sale, ticket) }
 }
 
 /// Returns a scan with the gate name under which it is recorded.
-fn with_gate_name(sale: &Sale, id: TicketId, mut scan: Scan) -> Scan {
-    let earlier = sale.ticket_record(id.number).map_or(&[][..], |record| &record.scans);
+pub(crate) fn with_gate_name(sale: &Sale, ticket: TicketNumber, mut scan: Scan) -> Scan {
+    let earlier = sale.ticket_record(ticket).map_or(&[][..], |record| &record.scans);
     scan.gate = onsale_tickets::gate_name(&sale.policy().entry, earlier, &scan);
     scan
 }
@@ -423,13 +408,12 @@ fn check_claim(sale: &Sale, claim: &Claim, names: &[Tag], map: &SeatMap, passage
     let found = Vec::from_iter(numbers.into_iter().map(|number| sale.ticket(number)));
     // Distinguishes a ticket that is no longer valid from one that never existed.
     let was_issued = found.iter().any(|it| *it != Err(Rejection::UnknownTicket));
-    let found = bundle_entries(sale, map, found.into_iter().flatten());
-    let found: Vec<Listed> = found.into_iter().map(|(listed, _)| listed).collect();
+    let found = Vec::from_iter(found.into_iter().flatten().map(|ticket| bundle_entry(sale, map, &ticket)));
     Verdict::decide(claim, &found, was_issued, &sale.policy().entry, sale.reserved_doors(), passage)
 }
 
 fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Conflict> {
-    let at = |scan: &Scan| timestamp::format(scan.at_ms as i64);
+    let at = |scan: &Scan| time_text(scan.at_ms);
     let rows = numbers.flat_map(|number| {
         sale.conflicts(number).into_iter().map(move |conflict| Conflict {
             ticket: TicketId::short(number),

@@ -1,4 +1,4 @@
-//! Works out by when a reservation must be collected.
+//! Computes the deadline by which a buyer must collect and pay for a reservation at the counter.
 
 use onsale_api::defaults::{OPEN_RESERVATION_MS, RESERVATION_MARGIN_MS};
 use onsale_domain::Sale;
@@ -13,10 +13,10 @@ pub(crate) fn latest_deadline_ms(sale: &Sale, now_ms: u64) -> u64 {
 /// Returns the default deadline for tickets in these sections. The earliest ticket decides, but an add-on does not.
 pub(crate) fn default_deadline_ms(sale: &Sale, sections: impl Iterator<Item = u16>, now_ms: u64) -> u64 {
     let is_add_on = |section| sale.inventory().additions.iter().any(|it| it.section == section);
-    let first = sections.min_by_key(|it| (is_add_on(*it), starts_ms(sale, *it)));
-    let (starts_ms, latest_ms) = (first.map_or(0, |it| starts_ms(sale, it)), latest_deadline_ms(sale, now_ms));
-    let is_open = first.is_none_or(|it| sale.slot(it).is_none()) && latest_ms > now_ms + OPEN_RESERVATION_MS;
-    let until_ms = if starts_ms <= now_ms && is_open {
+    let earliest = sections.min_by_key(|it| (is_add_on(*it), starts_ms(sale, *it)));
+    let (starts_ms, latest_ms) = (earliest.map_or(0, |it| starts_ms(sale, it)), latest_deadline_ms(sale, now_ms));
+    let is_open_ended = earliest.is_none_or(|it| sale.slot(it).is_none()) && latest_ms > now_ms + OPEN_RESERVATION_MS;
+    let until_ms = if starts_ms <= now_ms && is_open_ended {
         now_ms + OPEN_RESERVATION_MS
     } else {
         starts_ms.saturating_sub(RESERVATION_MARGIN_MS).max(now_ms + RESERVATION_MARGIN_MS)

@@ -10,7 +10,7 @@ use onsale_api::operations::box_office::orders::{
 };
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_customers::contacts::{apply_details, is_from_shop, send_in_order};
 use onsale_domain::command::Service;
@@ -33,11 +33,11 @@ impl BoxOfficeAdmin {
         GetContact { event_id, order_id: order }: GetContact,
     ) -> Answer<OrderContact> {
         let (encrypted, _) = stored_contact(&self.node, event_id, order).await?;
-        let person = (self.node.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
+        let person = self.node.decryptor(event_id).decrypt(encrypted.as_ref()).map_err(Problem::rejected)?;
         let season_event_ids = self.node.query(event_id, move |sale, _| {
             let season = sale.season(order).into_iter();
             let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
-            Vec::from_iter(events.map(|event| event.0))
+            Vec::from_iter(events.copied())
         });
         let keep_codes = Some(!is_from_shop(&person));
         let contact = OrderContact {
@@ -67,11 +67,11 @@ impl BoxOfficeAdmin {
         CorrectContact { event_id, order_id: order, body: details }: CorrectContact,
     ) -> Answer<Applied> {
         let (encrypted, has_tickets) = stored_contact(&self.node, event_id, order).await?;
-        let current = (self.node.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
+        let current = self.node.decryptor(event_id).decrypt(encrypted.as_ref()).map_err(Problem::rejected)?;
         let keeps_codes = details.keep_codes.unwrap_or_else(|| !is_from_shop(&current));
         let person = apply_details(details, current.clone())?;
-        let is_moved = !has_same_mail(&current, &person);
-        if encrypted.is_some() && (is_moved || !has_tickets) {
+        let has_new_email = !has_same_mail(&current, &person);
+        if encrypted.is_some() && (has_new_email || !has_tickets) {
             let purchase = self.customers.purchase_contacts(event_id, order).await?;
             let commands = purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?;
             let applied = send_in_order(&self.node, call.key, commands).await?;
@@ -98,8 +98,6 @@ impl BoxOfficeAdmin {
         let contact = stored.contact.unwrap_or_default();
         // The contact is encrypted, but its search tags show which addresses it has: a missing one has the tag 0.
         let gets_sms = contact.tags.phone != 0 && channels.has_sms();
-        // Only the last branch resends. The others refuse: no ticket is left, the buyer has given all of them away, or
-        // neither SMS nor email can reach the buyer.
         let reason = if stored.tickets.is_empty() {
             return Err(Problem::rejected(Rejection::OrderCancelled).into());
         } else if stored.tickets.iter().all(|ticket| !ticket.is_buyers) {
@@ -118,7 +116,7 @@ impl BoxOfficeAdmin {
 }
 
 /// Returns an order's contact, and whether the order has tickets. Its payment may still be awaited.
-async fn stored_contact(node: &LocalNode, event_id: u64, order: OrderId) -> Answer<(Option<Arc<Envelope>>, bool)> {
+async fn stored_contact(node: &LocalNode, event_id: SaleId, order: OrderId) -> Answer<(Option<Arc<Envelope>>, bool)> {
     let stored = node.query(event_id, move |sale, _| {
         let contact = sale.contact_entry(order).map(|it| Arc::clone(&it.envelope));
         (sale.order(order).is_some() || sale.is_awaited(order)).then(|| (contact, sale.tickets(order).is_ok()))

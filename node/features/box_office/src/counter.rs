@@ -17,8 +17,7 @@ use onsale_api::operations::money::till::PaymentMethod;
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests;
-use onsale_api::requests::VoucherCode;
+use onsale_api::requests::{self, VoucherCode};
 use onsale_api::responses::{Applied, Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
 use onsale_core::hold::Hold;
@@ -28,6 +27,7 @@ use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::event::PriceWithList;
 use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::money::gift_cards::CardView;
 use onsale_domain::orders::till::{Method, Tender};
 use onsale_domain::sale::HoldLookup;
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
@@ -52,10 +52,10 @@ impl BoxOfficeAdmin {
         let (caller, key) = (&call.caller, call.key);
         let ((partner, channel), hold) = (seller(caller), HoldId(key.0));
         let (takes_house_seats, is_complimentary) = (request.house_seats, request.complimentary);
-        let parse_hold_id = |id: &str| requests::id("replaces", id).map(HoldId);
-        let replaces = request.replaces.as_deref().map(parse_hold_id).transpose()?;
-        let parse_order_id = |id: &str| requests::id("for_order", id).map(OrderId);
-        let for_order = request.for_order.as_deref().map(parse_order_id).transpose()?;
+        let replaces = request.replaces.as_deref().map(|id| requests::id("replaces", id).map(HoldId)).transpose()?;
+        let for_order =
+            request.for_order.as_deref().map(|id| requests::id("for_order", id).map(OrderId)).transpose()?;
+        // A changed cart keeps its trip, if that has several legs.
         if let Some(old) = replaces.filter(|_| request.trip.is_none()) {
             let trip = self.node.query(event_id, move |sale, _| {
                 let trip = sale.hold_details(sale.hold(old)?).trip;
@@ -75,10 +75,8 @@ impl BoxOfficeAdmin {
 
         // Check that this clerk may sell the cart.
         let replica = self.node.leading_replica(event_id)?;
-        let has_waiting_room = self
-            .node
-            .read(&replica, move |sale, _| check_printable(sale, partner).map(|()| sale.room().is_some()))
-            .await??;
+        let check = move |sale: &Sale, _| check_printable(sale, partner).map(|()| sale.room().is_some());
+        let has_waiting_room = self.node.read(&replica, check).await??;
         let is_in_house = is_in_house(&self.node, caller, event_id).await?;
         if is_complimentary
             && !caller.role.may(onsale_auth::role::Right::Refund)
@@ -121,10 +119,7 @@ impl BoxOfficeAdmin {
         } else {
             self.node.run_encoded(event_id, key, record.into()).await.map_err(Refusal::from)
         };
-        result.map_err(|refusal| match refusal {
-            Refusal::Problem(problem) => Refusal::from(with_seat_name(problem, &map)),
-            other => other,
-        })?;
+        result.map_err(|refusal| name_seat(refusal, &map))?;
 
         // Read the hold back for the response.
         let held = self.node.read(&replica, move |sale, now_ms| {
@@ -184,8 +179,6 @@ impl BoxOfficeAdmin {
                 check_group(sale, held)?;
                 crate::answers::check_required(sale, hold, &answered)?;
                 let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
-                // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects
-                // 3,000.
                 let credit = match &card {
                     Some((_, card)) => card_balance(sale, event_id, card, Some(hold)).min(total),
                     None => voucher.map_or(0, |(key, _)| sale.spendable(key).min(total)),
@@ -266,10 +259,16 @@ impl BoxOfficeAdmin {
     }
 }
 
+pub(crate) fn name_seat(refusal: Refusal, map: &SeatMap) -> Refusal {
+    match refusal {
+        Refusal::Problem(problem) => with_seat_name(problem, map).into(),
+        redirect => redirect,
+    }
+}
+
 /// Returns whether the caller works for the venue, and not for an outside point of sale.
-pub(crate) async fn is_in_house(node: &LocalNode, caller: &Caller, event_id: u64) -> Answer<bool> {
-    let scope = node.order_scope(caller);
-    Ok(node.confined_to(scope, Some(event_id)).await?.is_none())
+pub(crate) async fn is_in_house(node: &LocalNode, caller: &Caller, event_id: SaleId) -> Answer<bool> {
+    Ok(node.confined_to(node.order_scope(caller), Some(event_id)).await?.is_none())
 }
 
 pub(crate) fn in_house_only_error() -> Refusal {
@@ -324,13 +323,8 @@ fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
 }
 
 /// Returns the most that a gift card can pay, rounded down like a voucher's balance.
-fn card_balance(
-    sale: &Sale,
-    event_id: u64,
-    card: &onsale_domain::money::gift_cards::CardView,
-    hold: Option<HoldId>,
-) -> i64 {
-    let balance = card.spendable(sale, SaleId(event_id), hold);
+fn card_balance(sale: &Sale, event_id: SaleId, card: &CardView, hold: Option<HoldId>) -> i64 {
+    let balance = card.spendable(sale, event_id, hold);
     balance - balance % sale.price_step(None).max(1)
 }
 

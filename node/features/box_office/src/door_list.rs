@@ -15,6 +15,7 @@ use onsale_api::call::Answer;
 use onsale_api::operation::Reply;
 use onsale_api::operations::box_office::door::{DoorOrder, DoorTicket, DoorUpdate, GetDoorUpdate};
 use onsale_api::problem::Problem;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 use onsale_domain::Sale;
@@ -63,14 +64,12 @@ impl BoxOfficeAdmin {
             let read = self.node.read(&replica, move |sale, _| {
                 indexes.iter().map(|index| RawOrder::read(sale, *index)).collect::<Vec<_>>()
             });
-            let encrypted = read.await?;
-            for (order, (revision, index)) in encrypted.into_iter().zip(chunk) {
+            for (order, (revision, index)) in read.await?.into_iter().zip(chunk) {
                 // Record the digest of what is actually sent. The order may have changed since the comparison, and if
                 // it changed back before the next one, the phone would keep a wrong version.
                 revisions.observe(*index, order.digest());
                 ticket_count += order.tickets.len().max(1);
-                let order = order.decrypt(*index, &venue.map, &decryptor);
-                orders.push(order.map_err(Problem::rejected)?);
+                orders.push(order.decrypt(*index, &venue.map, &decryptor).map_err(Problem::rejected)?);
                 last_sent = *revision;
             }
             if ticket_count >= TICKETS_PER_RESPONSE {
@@ -85,8 +84,7 @@ impl BoxOfficeAdmin {
         let type_names = self.node.read(&replica, |sale, _| {
             let prices = sale.price_list();
             let types = prices.iter().flat_map(|(_, prices)| &prices.list.types);
-            let names = types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone())));
-            BTreeMap::from_iter(names)
+            BTreeMap::from_iter(types.map(|kind| (kind.id.clone(), BTreeMap::from_iter(kind.names.clone()))))
         });
         let type_names = type_names.await?;
         let bundle = self.empty_offline_bundle(&replica, &venue).await?;
@@ -99,10 +97,10 @@ type SharedRevisions = Arc<tokio::sync::Mutex<Revisions>>;
 
 /// The revisions of the events that phones have asked for, most recent first. They contain no personal data.
 #[derive(Default)]
-pub(crate) struct DoorLists(Mutex<VecDeque<(u64, SharedRevisions)>>);
+pub(crate) struct DoorLists(Mutex<VecDeque<(SaleId, SharedRevisions)>>);
 
 impl DoorLists {
-    fn revisions(&self, event_id: u64, epoch: u128) -> SharedRevisions {
+    fn revisions(&self, event_id: SaleId, epoch: u128) -> SharedRevisions {
         let mut events = lock(&self.0);
         let position = events.iter().position(|(id, _)| *id == event_id);
         let revisions = match position.and_then(|at| events.remove(at)) {
@@ -164,7 +162,7 @@ impl Revisions {
     fn reusable_age(&self, now_ms: u64, removals: [u32; 3]) -> Option<u64> {
         let (at_ms, old_removals) = self.last_comparison?;
         let age_ms = now_ms.checked_sub(at_ms)?;
-        // With 10,000 orders, a comparison is reused for 10 * 200 ms = 2 s. Below 1,000 orders, it is never reused.
+        // Below 1,000 orders, a comparison is never reused.
         let age_ms_max = self.orders.len() as u64 / 1_000 * REUSE_MS;
         (old_removals == removals && age_ms < age_ms_max).then_some(age_ms)
     }
@@ -179,7 +177,7 @@ impl Revisions {
 
     /// Returns the revision and index of each order that has changed after a revision, oldest first.
     fn since(&self, after: u64) -> Vec<(u64, u32)> {
-        let all = self.orders.iter().map(|order| order.1).zip(0_u32..);
+        let all = self.orders.iter().map(|(_, revision)| *revision).zip(0_u32..);
         let mut changed: Vec<_> = all.filter(|(revision, _)| *revision > after).collect();
         changed.sort_unstable();
         changed
@@ -240,8 +238,7 @@ impl RawOrder {
 
     fn digest(&self) -> u64 {
         let fingerprint = |envelope: &Option<Arc<Envelope>>| envelope.as_ref().map(|it| it.fingerprint);
-        let tickets = self.tickets.iter();
-        let tickets = tickets.map(|it| {
+        let tickets = self.tickets.iter().map(|it| {
             let seat = (it.ticket.place.seat, &it.season_code);
             let personal = (fingerprint(&it.holder), it.answers.fingerprint());
             (&it.listed, seat, personal, it.is_transferred)

@@ -16,7 +16,7 @@ use onsale_api::operations::box_office::attendance::SearchAtDoor;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
 use onsale_core::check_in::Reason;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 use onsale_domain::Sale;
@@ -57,18 +57,13 @@ impl BoxOfficeAdmin {
             find_exact(sale, event_id, query.trim(), now_ms).map(|ticket| with_names(sale, ticket))
         });
         let found = match exact.await? {
-            Some(named) => {
-                vec![decrypt(&self.node.decryptor(event_id), &named).map_err(Problem::rejected)?]
-            }
+            Some(named) => vec![decrypt(&self.node.decryptor(event_id), &named).map_err(Problem::rejected)?],
             None if matcher.is_empty() => Vec::new(),
             None => {
                 let rank = move |name: &str| {
                     let name_words = matcher.matches([name]).then(|| text::words(name))?;
-                    Some(if query_words.iter().all(|word| name_words.contains(word)) {
-                        Rank::WholeWords
-                    } else {
-                        Rank::Part
-                    })
+                    let is_whole = query_words.iter().all(|word| name_words.contains(word));
+                    Some(if is_whole { Rank::WholeWords } else { Rank::Part })
                 };
                 find_by_name(&self.node, &replica, rank).await?
             }
@@ -84,7 +79,7 @@ impl BoxOfficeAdmin {
     /// ticket.
     pub(crate) async fn redeem_at_door(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         mut request: Redeem,
     ) -> Answer<Verdict> {
@@ -96,10 +91,8 @@ impl BoxOfficeAdmin {
         // Search the buyers only if a name was typed and it identified no ticket. Any other verdict stands.
         let Some(typed) = request.name.take().filter(|_| is_unknown) else { return Ok(verdict) };
         let replica = self.node.replica(event_id)?;
-        let found = find_by_name(&self.node, &replica, move |name: &str| {
-            person::same(&typed, name).then_some(Rank::WholeWords)
-        })
-        .await?;
+        let rank = move |name: &str| person::same(&typed, name).then_some(Rank::WholeWords);
+        let found = find_by_name(&self.node, &replica, rank).await?;
         // Unnamed tickets of one order are interchangeable. Otherwise the staff must choose among the matches.
         let interchangeable =
             found.iter().all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
@@ -147,8 +140,8 @@ fn decrypt(decryptor: &Decryptor, named: &Encrypted) -> Result<NamedTicket<Strin
     })
 }
 
-/// Returns the buyers of the orders, and the holders in the envelopes, that are numbered from `from`. Each comes with the
-/// number of its order.
+/// Returns a page of encrypted buyers and holders, each with its order's number. `from` counts both orders and vault
+/// entries.
 fn page(sale: &Sale, from: u32) -> Vec<(u32, Arc<Envelope>)> {
     let mut page = Vec::with_capacity(PAGE as usize);
     for number in from..from + PAGE {
@@ -177,7 +170,7 @@ async fn search_page(node: &LocalNode, replica: &SaleHandle, from: u32, rank: Ra
     if names.is_empty() {
         return Ok(Vec::new());
     }
-    let (event_id, file) = (replica.id().0, node.router().master_file());
+    let (event_id, file) = (replica.id(), node.router().master_file());
     let matching = blocking(move || {
         let (master, mut matching) = (file.open()?, Vec::new());
         for (order, envelope) in names {
@@ -204,7 +197,7 @@ async fn find_by_name(
     orders.sort();
     orders.dedup();
     // A matching name may belong to a ticket that was returned or given away, so each ticket is ranked again.
-    let (decryptor, mut found) = (node.decryptor(replica.id().0), Vec::new());
+    let (decryptor, mut found) = (node.decryptor(replica.id()), Vec::new());
     for orders in orders.chunks(MATCHES_MAX + 1) {
         let orders = orders.to_vec();
         let tickets = node.read(replica, move |sale, _| {
@@ -229,20 +222,15 @@ async fn find_by_name(
 }
 
 async fn describe(node: &LocalNode, replica: &SaleHandle, found: Vec<NamedTicket<String>>) -> Answer<DoorMatches> {
-    let (event_id, has_more) = (replica.id().0, found.len() > MATCHES_MAX);
+    let (event_id, has_more) = (replica.id(), found.len() > MATCHES_MAX);
     let map = node.seat_names(replica).await?;
     let matches = node.read(replica, move |sale, _| {
         let tickets = found.into_iter().take(MATCHES_MAX).map(|named| {
             let ticket = named.ticket;
-            let entry = Listed::of(sale, &ticket);
+            let (entry, ending) = (Listed::of(sale, &ticket), sale.number_ending(ticket.number));
             DoorMatch {
                 id: entry.id,
-                number: TicketId::current_number(
-                    event_id,
-                    ticket.number,
-                    ticket.order,
-                    sale.number_ending(ticket.number),
-                ),
+                number: TicketId::current_number(event_id, ticket.number, ticket.order, ending),
                 kind: entry.kind,
                 place: ticket_seat_name(&map, ticket.place, ticket.last_section),
                 holder: named.holder,
@@ -256,7 +244,7 @@ async fn describe(node: &LocalNode, replica: &SaleHandle, found: Vec<NamedTicket
 }
 
 /// Returns the ticket that has this number, wristband or current barcode.
-fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Ticket> {
+fn find_exact(sale: &Sale, event_id: SaleId, text: &str, now_ms: u64) -> Option<Ticket> {
     let key = sale.ticket_secret().map(|it| EventKey::new(event_id, it));
     if let Some(code) = key.and_then(|key| key.verify(text, now_ms).ok()) {
         let ticket = sale.ticket(code.ticket.number).ok();

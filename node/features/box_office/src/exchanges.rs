@@ -6,16 +6,15 @@ use std::time::Duration;
 
 use onsale_admin::LocalNode;
 use onsale_admin::commands::{retry_with_same_key, seller};
-use onsale_admin::places::with_seat_name;
+use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller, Refusal};
+use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::box_office::exchanges::{
     CounterExchange, ExchangeTickets, Exchanged, OtherEvent, QuoteExchange,
 };
 use onsale_api::operations::money::refunds::CounterQuote;
-use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests;
-use onsale_api::requests::CounterTrip;
+use onsale_api::problem::Problem;
+use onsale_api::requests::{self, CounterTrip};
 use onsale_api::text::id_text;
 use onsale_core::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use onsale_core::orders::Money;
@@ -35,7 +34,7 @@ use onsale_money::refunds::notes;
 use onsale_units::message;
 
 use crate::BoxOfficeAdmin;
-use crate::counter::is_in_house;
+use crate::counter::{is_in_house, name_seat};
 
 /// The most tickets that move to another event at once. Their holders have to fit into one command.
 const REBOOKED_MAX: usize = 50;
@@ -78,10 +77,8 @@ impl BoxOfficeAdmin {
             }
             Ok(CounterQuote::new(sale, order, quote))
         });
-        quote.await?.map_err(|reason| {
-            let problem = with_seat_name(Problem::rejected(reason), &map);
-            reword(problem, message!("refund.exchange"))
-        })
+        let refusal = |reason| name_seat(Problem::rejected(reason).into(), &map);
+        quote.await?.map_err(|reason| reword(refusal(reason), message!("refund.exchange")))
     }
 
     async fn exchange_tickets(
@@ -98,15 +95,12 @@ impl BoxOfficeAdmin {
         let result = match &request.other_event {
             Some(other) => self.rebook(caller, event_id, other, command).await,
             None => {
-                let exchange = Service::ExchangeAtCounter { ask: Box::new(command) };
+                let exchange = Service::ExchangeAtCounter { params: Box::new(command) };
                 self.node.command_as(seller(caller), event_id, key, exchange.into()).await.map(|_| event_id)
             }
         };
-        match result {
-            Ok(event_id) => Ok(Exchanged { event_id, order_id: id_text(key.0) }),
-            Err(Refusal::Problem(problem)) => Err(reword(with_seat_name(problem, &map), message!("refund.exchange"))),
-            Err(redirect) => Err(redirect),
-        }
+        let event_id = result.map_err(|refusal| reword(name_seat(refusal, &map), message!("refund.exchange")))?;
+        Ok(Exchanged { event_id, order_id: id_text(key.0) })
     }
 
     /// Returns the command without its note. An exchange for another event uses all of it but the seats.
@@ -114,7 +108,7 @@ impl BoxOfficeAdmin {
         &self,
         request: &CounterExchange,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         order: OrderId,
         key: IdempotencyKey,
     ) -> Answer<make_deal::CounterExchange> {
@@ -156,10 +150,10 @@ impl BoxOfficeAdmin {
     async fn rebook(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         other: &OtherEvent,
         command: make_deal::CounterExchange,
-    ) -> Answer<u64> {
+    ) -> Answer<SaleId> {
         let (order, new_order) = (command.order, command.new_order);
         let key = IdempotencyKey(new_order.0);
         // If this is a retry, `begin_rebooking` fails, and the earlier attempt has the outcome.
@@ -172,17 +166,19 @@ impl BoxOfficeAdmin {
             let Some(transaction) = transaction else {
                 // Only an exchange that was made without a transaction has a decision instead.
                 return match decision {
-                    Some(decision) if decision.reversal.is_some() => Ok(decision.event.0),
-                    Some(_) => Err(not_exchanged(true)),
+                    Some(decision) if decision.reversal.is_some() => Ok(decision.event),
+                    Some(_) => Err(conflict(message!("refund.undone"))),
                     None => begun.and_then(|()| Err(retry_with_same_key(key)(()).into())),
                 };
             };
             // Wait for the new event too, so that the clerk finds the new order there, or has the cart back.
             match (transaction.status, &transaction.plan.participants[..]) {
                 _ if !transaction.waiting.is_empty() => tokio::time::sleep(POLL_INTERVAL).await,
-                (Status::Committed, [new_event]) => return Ok(new_event.0),
+                (Status::Committed, [new_event]) => return Ok(*new_event),
                 (Status::Aborted { refusal } | Status::Reversed { refusal }, _) => {
-                    return Err(not_exchanged(refusal.event.0 == event_id));
+                    let is_old_event = refusal.event == event_id;
+                    let reason = if is_old_event { message!("refund.undone") } else { message!("refund.unsold") };
+                    return Err(conflict(reason));
                 }
                 _ => break,
             }
@@ -194,18 +190,18 @@ impl BoxOfficeAdmin {
     async fn begin_rebooking(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         other: &OtherEvent,
         command: make_deal::CounterExchange,
     ) -> Answer<()> {
         let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
         let payment = command.payment.clone();
-        let (old_event, new_event) = (SaleId(event_id), SaleId(other.event_id));
+        let new_event = other.event_id;
         let cost = cart_cost(&self.node, caller, event_id, other, &command).await?;
         let read = self.node.query(event_id, move |sale, now_ms| {
             let owner = sale.order(command.order).ok_or(Rejection::UnknownOrder)?.partner;
             let answers = sale.answers_for_exchange(command.order, &command.places);
-            prepare_rebooking(sale, old_event, new_event, cost, command, now_ms).map(|it| (it, owner, answers))
+            prepare_rebooking(sale, event_id, new_event, cost, command, now_ms).map(|it| (it, owner, answers))
         });
         let ((currency, mut rebooking), owner, mut answers) = read.await?.map_err(Problem::rejected)?;
         let price = Money::new(&currency, other.total);
@@ -214,10 +210,10 @@ impl BoxOfficeAdmin {
         }
         // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
         for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
-            *envelope = self.reseal(envelope, old_event, new_event, owner)?;
+            *envelope = self.reseal(envelope, event_id, new_event, owner)?;
         }
         let (key, seller) = (IdempotencyKey(rebooking.trade_in.new_order.0), seller(caller));
-        let holders = rebooking.holders.iter().map(|it| it.1.clone());
+        let holders = rebooking.holders.iter().map(|(_, holder)| holder.clone());
         let exchange = Box::new(Exchange::new(&rebooking, hold, seller.0, price, payment));
         let stage = Service::StageExchange {
             exchange: exchange.clone(),
@@ -235,8 +231,7 @@ impl BoxOfficeAdmin {
     }
 }
 
-fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id: u64) -> Result<(), Problem> {
-    // The two sides are equal if the request has neither field, or both.
+fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id: SaleId) -> Result<(), Problem> {
     if request.seats.is_empty() == request.other_event.is_none() {
         return Err(Problem::bad_request("specify either seats or other_event"));
     }
@@ -272,10 +267,8 @@ fn complete_places(sale: &Sale, heads: &[SeatRun], trip: Option<CounterTrip>) ->
 
 /// Returns the new order's reference. Complimentary tickets and imported guests keep theirs.
 fn payment_reference(sale: &Sale, order: OrderId) -> PaymentReference {
-    let inherited = sale
-        .order(order)
-        .map(|old| old.payment)
-        .filter(|payment| matches!(payment.as_bytes(), b"complimentary" | b"guest list"));
+    let old = sale.order(order).map(|it| it.payment);
+    let inherited = old.filter(|payment| matches!(payment.as_bytes(), b"complimentary" | b"guest list"));
     inherited.unwrap_or_else(|| PaymentReference::new(b"exchange").unwrap_or_default())
 }
 
@@ -290,12 +283,12 @@ async fn cart_size(node: &LocalNode, caller: &Caller, other: &OtherEvent) -> Opt
     size.await.ok().flatten()
 }
 
-/// Returns what has to fund the cart as part of the old purchase. If the cart or its total is wrong, this is the given
-/// total, and the new event refuses the exchange.
+/// Returns the cart's cost as a part of the old purchase. For a wrong cart or total, it returns the given total, and
+/// the new event then refuses the exchange.
 async fn cart_cost(
     node: &LocalNode,
     caller: &Caller,
-    event_id: u64,
+    event_id: SaleId,
     other: &OtherEvent,
     command: &make_deal::CounterExchange,
 ) -> Answer<i64> {
@@ -304,16 +297,8 @@ async fn cart_cost(
     let (Ok(basis), Ok(hold)) = (basis.await?, requests::id("hold_id", &other.hold_id).map(HoldId)) else {
         return Ok(other.total);
     };
-    let partner = seller(caller).0;
-    let query = GetCost { hold, partner, basis };
-    let cart = onsale_engine::exchanges::read(&**node.router(), SaleId(other.event_id), query).await;
-    let cart = cart.map_err(|failure| Problem::failed(failure, 0))?;
+    let cart = node.try_event_query(other.event_id, GetCost { hold, partner: seller(caller).0, basis }).await?;
     Ok(cart.ok().filter(|it| it.price.amount == other.total).map_or(other.total, |it| it.cost))
-}
-
-fn not_exchanged(has_old_event_refused: bool) -> Refusal {
-    let reason = if has_old_event_refused { message!("refund.undone") } else { message!("refund.unsold") };
-    Problem::new(Reason::Conflict, reason).into()
 }
 
 fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {

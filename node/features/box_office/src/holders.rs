@@ -27,7 +27,7 @@ impl BoxOfficeAdmin {
         requests::require_text("holder", &to.holder)?;
         requests::require_text("email", &to.email)?;
         let stored = self.whole_order(event_id, order).await?;
-        let buyer = (self.node.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
+        let buyer = self.node.decryptor(event_id).decrypt(stored.contact.as_ref()).map_err(Problem::rejected)?;
         let holder = Person {
             name: clean_field("holder", &to.holder)?,
             document: clean_field("document", &to.document)?,
@@ -60,13 +60,8 @@ impl BoxOfficeAdmin {
         call: &Call,
         LinkMedium { event_id, order_id: order, place: TicketIndex(place), body: TicketMedium { medium } }: LinkMedium,
     ) -> Answer<PrintedOrder> {
-        let describe = Service::DescribeTicket {
-            order,
-            place,
-            holder: None,
-            medium: Some(clean_field("medium", &medium)?),
-            by_staff: true,
-        };
+        let medium = Some(clean_field("medium", &medium)?);
+        let describe = Service::DescribeTicket { order, place, holder: None, medium, by_staff: true };
         self.change_ticket(event_id, call.key, order, describe.into()).await
     }
 }

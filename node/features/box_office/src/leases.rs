@@ -2,19 +2,20 @@
 
 use onsale_admin::commands::retry_with_same_key;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Refusal};
+use onsale_api::call::Answer;
 use onsale_api::operations::box_office::leases::{EndLease, ListLeases, ReportLease, TakeLease};
 use onsale_api::problem::Problem;
+use onsale_api::requests;
 use onsale_api::responses::{Lease, LeaseList, Leased};
-use onsale_api::text::id_text;
-use onsale_api::{requests, timestamp};
-use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::money::Creditor;
 use onsale_domain::sale::after_sale::{EventStatus, LeaseStage};
 
 use crate::BoxOfficeAdmin;
+use crate::counter::name_seat;
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::take_lease);
@@ -52,10 +53,7 @@ impl BoxOfficeAdmin {
         let lease = Service::LeaseSeats { order, seats: request.runs(&venue.map)?, until_ms };
         let seller = (PartnerId(partner.id), ChannelId(partner.channel));
         let result = self.node.command_as(seller, event_id, key, lease.into()).await;
-        result.map_err(|refusal| match refusal {
-            Refusal::Problem(problem) => onsale_admin::places::with_seat_name(problem, &venue.map).into(),
-            redirect => redirect,
-        })?;
+        result.map_err(|refusal| name_seat(refusal, &venue.map))?;
         // The seats are now leased, so after a failure the caller must retry with the same key.
         let stored = self.whole_order(event_id, order).await.map_err(retry_with_same_key(key))?;
         let ends = self.node.query(event_id, move |sale, _| {
@@ -80,7 +78,7 @@ impl BoxOfficeAdmin {
     /// Records a lease's offline sales or ends it, and returns its new state.
     async fn change_lease(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         order: OrderId,
         change: Service,
@@ -118,14 +116,13 @@ fn row(sale: &Sale, order: OrderId, now_ms: u64) -> Option<Lease> {
             LeaseStage::Forced => "ended without report",
         }
         .into(),
-        until: timestamp::format(lease.until_ms as i64),
+        until: time_text(lease.until_ms),
         is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
         currency: sale.price_list().map(|(_, prices)| prices.list.currency.clone()),
         refund_owed: sale.debt(Creditor::Buyer { order }),
         leased: sale.issued_ticket_count(order),
         reported_sold: lease.sold.len() as u32,
         unreported: sale.unreported(order).len() as u32,
-
         // Tickets are numbered from 1 in responses.
         lost: lease.lost.iter().map(|place| u32::from(*place) + 1).collect(),
     })

@@ -1,5 +1,5 @@
-//! Lists the orders that wait for somebody: those whose payment is awaited, and those that the owner of their email
-//! address has reported as somebody else's.
+//! Lists the orders whose payment is awaited, and the *disowned* ones: those that the owner of their email address
+//! has reported as somebody else's.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use onsale_api::operations::box_office::orders::{ListOpenOrders, OpenOrder, Open
 use onsale_api::problem::Problem;
 use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::orders::vault::{DisclosureKind, Envelope};
 use onsale_engine::archive::ArchiveSummary;
@@ -21,7 +21,7 @@ use crate::BoxOfficeAdmin;
 
 const ROWS_MAX: usize = 1_000;
 /// A shorter text, such as an order number, is part of too many references.
-const PART_MIN: usize = 4;
+const REFERENCE_PART_MIN: usize = 4;
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::list_open_orders);
@@ -42,11 +42,11 @@ impl BoxOfficeAdmin {
             self.node.replica(event_id)?;
         }
         let mut events = self.node.select_events(caller, onsale_engine::timeline::EventIndex::current);
-        events.retain(|it| search.event.is_none_or(|id| id == it.sale_id));
+        events.retain(|it| search.event.is_none_or(|id| id.0 == it.sale_id));
         let (is_masked, scope) = (!caller.role.may(Right::ReadPersonal), self.node.order_scope(caller));
         let (text, mut orders) = (search.q.unwrap_or_default(), Vec::new());
         for event in events {
-            let event_id = event.sale_id;
+            let event_id = SaleId(event.sale_id);
             let Ok(replica) = self.node.replica(event_id) else { continue };
             let text = text.trim().to_owned();
             let has_any = move |sale: &Sale, _: u64| !find(sale, scope, "", None).is_empty();
@@ -89,14 +89,14 @@ fn find(sale: &Sale, scope: Option<OrderScope>, text: &str, person: Option<&Pers
         let transfer = sale.payment(*order).and_then(|it| it.transfer());
         folded.is_empty()
             || id == Some(*order)
-            || transfer.is_some_and(|it| folded.len() >= PART_MIN && it.reference.contains(&folded))
+            || transfer.is_some_and(|it| folded.len() >= REFERENCE_PART_MIN && it.reference.contains(&folded))
             || person.is_some_and(|person| sale.payers(*order).any(|it| person.matches(it)))
     }));
     found.sort_by_cached_key(|order| (!sale.is_disowned(*order), sale.payment(*order).map(|it| it.slow_deadline_ms())));
     found
 }
 
-fn row(sale: &Sale, event_id: u64, event: &str, order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
+fn row(sale: &Sale, event_id: SaleId, event: &str, order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
     let payment = sale.payment(order).filter(|it| it.is_processing());
     let row = OpenOrder {
         event_id,

@@ -21,6 +21,7 @@ use onsale_api::reports::Filter;
 use onsale_api::requests;
 use onsale_api::table::{Column, Provenance, Row, Table};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_domain::orders::vault::DisclosureKind;
@@ -54,7 +55,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
 struct OrderScan {
     node: Arc<LocalNode>,
     list: List,
-    about: Provenance,
+    provenance: Provenance,
     filter: Filter,
     /// Whether personal data is masked, because the caller lacks the permission to read it.
     is_masked: bool,
@@ -63,13 +64,13 @@ struct OrderScan {
     query: Arc<OrderQuery>,
     organiser: Option<Arc<str>>,
     /// The events that only other nodes can read.
-    remote: BTreeSet<u64>,
+    remote: BTreeSet<SaleId>,
     /// The first event, and the order number below which its scan starts.
-    start: (u64, u32),
+    start: (SaleId, u32),
     /// A stack of the next events. Outside `refill`, it is empty only if no older event can match.
-    events: Vec<u64>,
+    events: Vec<SaleId>,
     /// The highest event ID that `refill` has yet to consider.
-    unlisted: Option<u64>,
+    unlisted: Option<SaleId>,
     current: Option<EventScan>,
     /// Only the list of a single event has answers.
     answers: Option<AnswerColumns>,
@@ -102,7 +103,7 @@ impl BoxOfficeAdmin {
         let table = Table {
             rows_in_all: None,
             next_page: scan.position().map(|(event_id, below)| format!("{event_id}.{below}")),
-            ..Table::new(scan.about.clone(), &scan.columns(), rows)
+            ..Table::new(scan.provenance.clone(), &scan.columns(), rows)
         };
         request.reply_with_page(table, Some(Box::new(scan)))
     }
@@ -113,11 +114,11 @@ impl BoxOfficeAdmin {
         caller: &Caller,
         list: List,
         filter: Filter,
-        event: Option<u64>,
-        start: Option<(u64, u32)>,
+        event: Option<SaleId>,
+        start: Option<(SaleId, u32)>,
     ) -> Answer<OrderScan> {
-        let mut remote = BTreeSet::<u64>::new();
-        let about = match event {
+        let mut remote = BTreeSet::<SaleId>::new();
+        let provenance = match event {
             Some(event_id) => {
                 if let Some(own) = &caller.organiser {
                     self.node.check_event_owner(event_id, own)?;
@@ -126,15 +127,15 @@ impl BoxOfficeAdmin {
                 self.node.report_header(list.name(), Some(&facts))
             }
             None => {
-                remote.extend(self.node.select_events(caller, EventIndex::current).iter().map(|it| it.sale_id));
+                remote.extend(self.node.select_events(caller, EventIndex::current).iter().map(|it| SaleId(it.sale_id)));
                 remote.retain(|event_id| self.node.replica(*event_id).is_err());
-                let mut about = self.node.report_header(list.name(), None);
-                about.events_elsewhere = remote.len();
-                about
+                let mut provenance = self.node.report_header(list.name(), None);
+                provenance.events_elsewhere = remote.len();
+                provenance
             }
         };
         // When resuming, skip the newer events, which have been scanned already.
-        let start = start.unwrap_or((u64::MAX, u32::MAX));
+        let start = start.unwrap_or((SaleId(u64::MAX), u32::MAX));
         let mut answers = None;
         if let Some(event_id) = event {
             let columns = move |sale: &Sale, _| AnswerColumns::of(sale, list);
@@ -148,7 +149,7 @@ impl BoxOfficeAdmin {
             scope: self.node.order_scope(caller),
             node: Arc::clone(&self.node),
             list,
-            about,
+            provenance,
             filter,
             is_masked,
             is_one_event: event.is_some(),
@@ -177,12 +178,12 @@ impl OrderScan {
     }
 
     /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
-    fn position(&self) -> Option<(u64, u32)> {
+    fn position(&self) -> Option<(SaleId, u32)> {
         let current = self.current.as_ref().map(|it| (it.event.event_id, it.below));
         current.or(self.events.last().map(|id| (*id, self.first_below(*id))))
     }
 
-    fn first_below(&self, event_id: u64) -> u32 {
+    fn first_below(&self, event_id: SaleId) -> u32 {
         if event_id == self.start.0 { self.start.1 } else { u32::MAX }
     }
 
@@ -194,10 +195,10 @@ impl OrderScan {
             tokio::task::yield_now().await;
             let (own, map) = (self.organiser.as_deref(), self.node.map());
             let batch = self.node.event_index().page(own, last, EVENTS_PER_BATCH);
-            self.unlisted = batch.first().and_then(|(id, _)| id.checked_sub(1));
-            for (id, business) in batch {
-                if business.is_none_or(|it| it.orders.may_match(&self.query))
-                    && map.sales.get(&id).is_some_and(|it| own.is_none_or(|own| own == it.organiser))
+            self.unlisted = batch.first().and_then(|(id, _)| id.0.checked_sub(1).map(SaleId));
+            for (id, summary) in batch {
+                if summary.is_none_or(|it| it.orders.may_match(&self.query))
+                    && map.sales.get(&id.0).is_some_and(|it| own.is_none_or(|own| own == it.organiser))
                     && !self.remote.contains(&id)
                 {
                     self.events.push(id);
@@ -207,7 +208,7 @@ impl OrderScan {
     }
 
     /// Returns whether an event may match, or `None` unless it is archived. `refill` checks only the finished ones.
-    async fn check_archived(&self, event_id: u64) -> Option<bool> {
+    async fn check_archived(&self, event_id: SaleId) -> Option<bool> {
         let replica = self.node.replica(event_id).ok().filter(SaleHandle::is_archived)?;
         let query = Arc::clone(&self.query);
         let check = move |it: &ArchiveSummary| Some(it.business().is_none_or(|it| it.orders.may_match(&query)));
@@ -238,8 +239,6 @@ impl OrderScan {
                 let page_size = if search.decrypts(sale) { DECRYPTED_PER_READ } else { SCANNED_PER_READ };
                 while below > from.saturating_sub(page_size) && found.len() < limit.min(PAGE_SIZE as usize) {
                     below -= 1;
-                    // A lease is an order that assigns seats to a partner for offline sale. Other partners must not see
-                    // it.
                     if search.matches(sale, below)
                         && let Some(facts) = OrderFacts::of(sale, below)
                         && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
@@ -278,7 +277,7 @@ impl OrderScan {
         Ok(rows)
     }
 
-    async fn begin(&self, event_id: u64, mut below: u32) -> Answer<EventScan> {
+    async fn begin(&self, event_id: SaleId, mut below: u32) -> Answer<EventScan> {
         let Some((replica, mut event)) = self.node.local_event_facts(event_id).await? else {
             let reason = format!("event {event_id} has just moved off this node. Try again");
             return Err(Problem::new(Reason::NotReady, reason).into());
@@ -305,10 +304,8 @@ impl OrderScan {
             // The caller asks for another partner's orders, so none can match.
             below = 0;
         }
-        let search = self
-            .node
-            .read(&replica, move |sale, now_ms| OrderSearch::new(filter, event_id, &map, master, sale, now_ms));
-        let search = search.await?;
+        let prepare = move |sale: &Sale, now_ms| OrderSearch::new(filter, event_id, &map, master, sale, now_ms);
+        let search = self.node.read(&replica, prepare).await?;
         Ok(EventScan { replica, below: below.min(event.orders), event, search: Arc::new(search), is_audited: false })
     }
 }

@@ -2,6 +2,7 @@
 
 use onsale_api::call::Answer;
 use onsale_api::responses::{MessageState, OrderMessage};
+use onsale_core::ids::SaleId;
 use onsale_delivery::dispatcher::CHANNELS;
 use onsale_delivery::messages::Draft;
 use onsale_domain::Sale;
@@ -14,7 +15,7 @@ use crate::BoxOfficeAdmin;
 pub(crate) struct Channels(Vec<(String, PayloadKind)>);
 
 impl BoxOfficeAdmin {
-    pub(crate) async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
+    pub(crate) async fn message_channels(&self, event_id: SaleId) -> Answer<Channels> {
         let read = self.node.query(event_id, |sale, _| {
             let header = sale.after_sale_header();
             let names = header.positions.iter().map(|it| it.destination.clone());

@@ -5,10 +5,9 @@ use onsale_api::call::Answer;
 use onsale_api::operations::box_office::after_sale::{GetOrder, ListUnusualOrders};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{Case, UnusualList, UnusualOrder};
-use onsale_api::text::id_text;
-use onsale_api::timestamp;
+use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_delivery::order_details::WholeOrder;
 use onsale_domain::orders::outbox::Anomaly;
@@ -23,7 +22,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
 }
 
 impl BoxOfficeAdmin {
-    pub(crate) async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
+    pub(crate) async fn whole_order(&self, event_id: SaleId, order: OrderId) -> Answer<WholeOrder> {
         let stored = self.node.query(event_id, move |sale, _| WholeOrder::of(sale, order)).await?;
         Ok(stored.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
     }
@@ -60,8 +59,8 @@ impl BoxOfficeAdmin {
                         ("shared_address", format!("{orders} orders go to its address"))
                     }
                 };
-                let (order, at) = (id_text(unusual.order.0), timestamp::format(unusual.at_ms as i64));
-                Some(UnusualOrder { number: number + 1, order_id: order, at, reason: reason.into(), detail })
+                let (order_id, at) = (id_text(unusual.order.0), time_text(unusual.at_ms));
+                Some(UnusualOrder { number: number + 1, order_id, at, reason: reason.into(), detail })
             });
             UnusualList { waiting: sale.after_sale_counts(now_ms).unusual, orders: rows.collect() }
         });

@@ -18,6 +18,7 @@ use onsale_api::text::time_text;
 use onsale_auth::key;
 use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{Access, PairingLimits, PutKey, RevokeKey};
 use onsale_map::{ApiKey, SaleEntry};
@@ -65,7 +66,7 @@ impl BoxOfficeAdmin {
         }
         let limits = PairingLimits {
             until_ms: expiry_ms(&self.node, caller, request.until.as_deref(), &events).await?,
-            events: request.events,
+            events: request.events.iter().map(|id| id.0).collect(),
             doors: request.doors,
             is_paired: false,
         };
@@ -117,7 +118,7 @@ impl BoxOfficeAdmin {
         visible.sort_by_key(|event| (event.starts_at_ms, event.sale_id));
         let mut events = Vec::new();
         for event in &visible {
-            let cancelled = match self.node.replica(event.sale_id) {
+            let cancelled = match self.node.replica(SaleId(event.sale_id)) {
                 Ok(replica) => replica.remarks().await.is_ok_and(|it| it.is_cancelled),
                 Err(_) => false,
             };
@@ -132,8 +133,8 @@ impl BoxOfficeAdmin {
         })
     }
 
-    /// Extends the pairings that last until a day after an event, so that they do so after its postponement too. One
-    /// that was given an earlier end keeps it. `entry_ends_ms` is the end of the last entry rule on the new date.
+    /// After a postponement, extends an event's pairings to a day after its new date. A pairing that was to end early
+    /// keeps its end. `entry_ends_ms` is the end of the last entry rule on the new date.
     pub fn extend_pairings<'a>(
         &'a self,
         old: &'a SaleEntry,
@@ -141,14 +142,14 @@ impl BoxOfficeAdmin {
         entry_ends_ms: u64,
     ) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
-            let covers_ms = (last_time_ms(old) + AFTER_EVENT_MS).max(self.node.now_ms());
+            let old_until_ms = (last_time_ms(old) + AFTER_EVENT_MS).max(self.node.now_ms());
             let until_ms = last_time_ms(new).max(entry_ends_ms) + AFTER_EVENT_MS;
             let map = self.node.map();
             for before in map.keys.values() {
                 if let Some((_, access, limits)) = as_pairing(before)
                     && limits.events.contains(&new.sale_id)
                     && access.organiser == new.organiser
-                    && (covers_ms..until_ms).contains(&limits.until_ms)
+                    && (old_until_ms..until_ms).contains(&limits.until_ms)
                 {
                     let access = Access {
                         // A code that no phone has used still expires after its ten minutes.
@@ -174,7 +175,7 @@ fn view(key_id: &str, access: &Access, limits: &PairingLimits) -> Pairing {
     Pairing {
         key_id: key_id.into(),
         name: access.holder.clone(),
-        events: limits.events.clone(),
+        events: limits.events.iter().copied().map(SaleId).collect(),
         doors: limits.doors.clone(),
         until: time_text(limits.until_ms),
         status: if limits.is_paired { "paired" } else { "waiting" },
@@ -201,7 +202,7 @@ async fn expiry_ms(
         for event in events {
             last_ms = last_ms.max(last_time_ms(event));
             // Entry rules may admit people for days after the start.
-            if let Ok(replica) = node.replica(event.sale_id) {
+            if let Ok(replica) = node.replica(SaleId(event.sale_id)) {
                 let end = node.read(&replica, move |sale, _| sale.retention(last_ms).latest_ms);
                 last_ms = end.await.unwrap_or(last_ms);
             }
@@ -318,7 +319,7 @@ pub fn check_paired_access(
     node: &LocalNode,
     caller: &Caller,
     right: Right,
-    event_id: Option<u64>,
+    event_id: Option<SaleId>,
 ) -> Result<(), Problem> {
     let Some(limits) = limits(node, caller)? else { return Ok(()) };
     if !limits.is_paired {

@@ -10,7 +10,7 @@ use onsale_api::prices::price_message;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
 use onsale_api::text::id_text;
-use onsale_core::ids::{IdempotencyKey, OrderId};
+use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_delivery::order_details::WholeOrder;
 use onsale_domain::command::{Command, Service};
@@ -72,25 +72,19 @@ impl BoxOfficeAdmin {
         call: &Call,
         NameHolder { event_id, order_id: order, place: TicketIndex(place), body }: NameHolder,
     ) -> Answer<PrintedOrder> {
-        let key = call.key;
-        let holder = body.into_person()?;
+        let (key, person) = (call.key, body.into_person()?);
         let partner = self.whole_order(event_id, order).await?.order.partner;
-        let describe = Service::DescribeTicket {
-            order,
-            place,
-            holder: Some(self.node.encrypt_person(event_id, partner, &holder).await?),
-            medium: None,
-            by_staff: true,
-        };
+        let holder = Some(self.node.encrypt_person(event_id, partner, &person).await?);
+        let describe = Service::DescribeTicket { order, place, holder, medium: None, by_staff: true };
         let printed = self.change_ticket(event_id, key, order, describe.into()).await?;
-        self.node.name_other_parts(event_id, key, order, place, &holder).await.map_err(retry_with_same_key(key))?;
+        self.node.name_other_parts(event_id, key, order, place, &person).await.map_err(retry_with_same_key(key))?;
         Ok(printed)
     }
 
     /// Runs a command on a ticket on behalf of the partner that sold it, and returns the order for printing.
     pub(crate) async fn change_ticket(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         order: OrderId,
         command: Command<'_>,
@@ -104,8 +98,8 @@ impl BoxOfficeAdmin {
         Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?)
     }
 
-    /// A gift card has no holder, and can only get a new code. Somebody must be able to receive that.
-    async fn check_card_change(&self, event_id: u64, stored: &WholeOrder, command: &Command<'_>) -> Answer<()> {
+    /// A gift card has no holder, and can only get a new code. The counter or an email must be able to show it.
+    async fn check_card_change(&self, event_id: SaleId, stored: &WholeOrder, command: &Command<'_>) -> Answer<()> {
         if !matches!(command, Command::ReissueTicket { .. }) {
             return Err(Problem::rejected(Rejection::NotForGiftCards).into());
         }
@@ -127,10 +121,14 @@ impl BoxOfficeAdmin {
         self.node.now_ms() < stored.after_sale.till.first().map_or(0, |it| it.at_ms) + GIFT_CARD_PRINTABLE_MS
     }
 
-    pub(crate) async fn print_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<PrintedOrder> {
+    pub(crate) async fn print_order(
+        &self,
+        event_id: SaleId,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> Answer<PrintedOrder> {
         let mut stored = self.whole_order(event_id, order).await?;
-        let has_holders = stored.decrypt_holders(&self.node.decryptor(event_id));
-        if has_holders.map_err(Problem::rejected)? {
+        if stored.decrypt_holders(&self.node.decryptor(event_id)).map_err(Problem::rejected)? {
             self.node.audit_read(event_id, DisclosureKind::Order).await?;
         }
         let first = stored.tickets.first().ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;

@@ -7,7 +7,7 @@ use onsale_api::call::{Answer, Refusal};
 use onsale_api::privacy::Field;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Redeem;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
@@ -42,14 +42,13 @@ impl BoxOfficeAdmin {
     /// Adds the holder's name to a verdict, and refuses an entry whose document is missing or wrong.
     pub(crate) async fn check_holder(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         request: &Redeem,
         record: HolderRecord,
         mut verdict: Verdict,
     ) -> Answer<Verdict> {
         let envelope = record.holder.as_ref().map(|(_, envelope)| envelope);
-        let holder = self.node.decryptor(event_id).decrypt(envelope);
-        verdict.holder = holder.map_err(Problem::rejected)?.name;
+        verdict.holder = self.node.decryptor(event_id).decrypt(envelope).map_err(Problem::rejected)?.name;
         // Only an otherwise valid entry is checked, and only if a document is required or was presented.
         if !verdict.passes || request.exit || !(record.real_names || request.document.is_some()) {
             return Ok(verdict);
@@ -68,13 +67,12 @@ impl BoxOfficeAdmin {
         // The sale counts mismatches and locks the holder after too many, so the number cannot be guessed.
         let check = Service::RecordCheck { envelope: number, is_match };
         let locked = Problem::rejected(Rejection::TooManyGuesses { until_ms: 0 }).reason;
-        match self.node.run_service(event_id, IdempotencyKey(0), check).await {
+        match self.node.run_service(event_id, IdempotencyKey::NONE, check).await {
             Ok(_) if is_match => Ok(verdict),
             Ok(_) => Ok(verdict.refuse_document(DocumentError::Differs)),
             Err(Refusal::Problem(problem)) if problem.reason == locked => {
                 let wait = self.node.query(event_id, move |sale, now_ms| {
-                    let entry = sale.vault().get(number);
-                    let until_ms = entry.map_or(0, |entry| entry.locked_until_ms());
+                    let until_ms = sale.vault().get(number).map_or(0, |entry| entry.locked_until_ms());
                     until_ms.saturating_sub(now_ms).div_ceil(1_000)
                 });
                 Ok(verdict.refuse_document(DocumentError::Locked { wait_s: wait.await? }))

@@ -41,9 +41,9 @@ impl BoxOfficeAdmin {
             let billed = sale.contact(order).filter(|it| it.tags.invoice_to != 0);
             Some((build_receipt(sale, order, &seats)?, billed.cloned()))
         });
-        let (mut receipt, billed) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+        let (mut receipt, billed) = read.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
         if billed.is_some() {
-            let person = (self.node.decryptor(event_id).decrypt(billed.as_ref())).map_err(Problem::rejected)?;
+            let person = self.node.decryptor(event_id).decrypt(billed.as_ref()).map_err(Problem::rejected)?;
             self.node.audit_read(event_id, DisclosureKind::Order).await?;
             receipt.customer =
                 Some(ReceiptParty { name: person.name, address: person.invoice_to, vat_number: person.vat_number });
@@ -74,10 +74,10 @@ fn build_receipt(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderRe
         is_credit: is_credit(entry),
     });
     let placed_at_ms = sale.date_of(sale.order(order)?.placed_at_ms);
-    let credit = sale.exchanged_from(order).map(|(_, it)| ReceiptPayment {
+    let credit = sale.exchanged_from(order).map(|(_, amount)| ReceiptPayment {
         at: time_text(placed_at_ms),
         method: PaymentMethod::Other,
-        amount: it,
+        amount,
         tendered: 0,
         is_credit: true,
     });

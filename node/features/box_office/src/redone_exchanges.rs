@@ -1,5 +1,5 @@
-//! Copies the contact to the new order of an exchange that was redone after a loss of data. The resolver cannot,
-//! because messages between events carry no personal data.
+//! Copies the buyer's contact to the new order of an exchange between events that was redone after a loss of data.
+//! The events cannot do so themselves, because the messages between them carry no personal data.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,13 +44,12 @@ impl BoxOfficeAdmin {
     }
 
     async fn copy_contact(&self, (from, old): Link, to: SaleId, order: OrderId, partner: PartnerId) -> Option<()> {
-        let router = Arc::clone(self.node.router());
-        let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
-        let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
+        let search = Search::new(self.node.router().clone(), |_| true, None, Instant::now() + INTERVAL);
+        let (entry, _) = search.part(from, old).await.ok()??.contact?;
         let contact = self.reseal(&entry.envelope, from, to, partner);
         let describe = Service::DescribeOrder { order, contact: Some(contact.ok()?), referral: String::new() };
-        // The key has the layout of a UUIDv7: the time, the version, and bits of the order's ID.
-        let key = u128::from(self.node.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | order.0 << 66 >> 66;
-        self.node.command_as((partner, ChannelId(0)), to.0, IdempotencyKey(key), describe.into()).await.ok().map(drop)
+        // The key has the layout of a UUIDv7: the time, the version, the variant, and 62 bits of the order's ID.
+        let key = u128::from(self.node.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | (order.0 % (1 << 62));
+        self.node.command_as((partner, ChannelId(0)), to, IdempotencyKey(key), describe.into()).await.ok().map(drop)
     }
 }

@@ -12,6 +12,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{HoldPage, HoldRow, OrderPage, OrderRow};
 use onsale_api::text::{id_text, key_text, time_text};
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
+use onsale_domain::Sale;
 use onsale_index::{Index, Kind, Page, Query, QueryError, Row, RowState};
 use onsale_map::{Map, NodeId, SaleState};
 
@@ -30,25 +31,23 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
 impl BoxOfficeAdmin {
     async fn search_orders(&self, call: &Call, SearchOrders { query }: SearchOrders) -> Answer<OrderPage> {
         let search = query.into_search(&ORDER_STATES)?;
-        let remote = self.count_unsearched(&search, &call.caller);
-        let page = self.search(Kind::Orders, search, &call.caller).await?;
+        let (page, events_elsewhere) = self.search(Kind::Orders, search, &call.caller).await?;
         Ok(OrderPage {
             orders: page.rows.iter().map(order_row).collect(),
             next_page: page.next_page_token,
             events_missing: page.sales_missing,
-            events_elsewhere: remote,
+            events_elsewhere,
         })
     }
 
     async fn search_holds(&self, call: &Call, SearchHolds { query }: SearchHolds) -> Answer<HoldPage> {
         let search = query.into_search(&HOLD_STATES)?;
-        let remote = self.count_unsearched(&search, &call.caller);
-        let page = self.search(Kind::Holds, search, &call.caller).await?;
+        let (page, events_elsewhere) = self.search(Kind::Holds, search, &call.caller).await?;
         Ok(HoldPage {
             holds: page.rows.iter().map(hold_row).collect(),
             next_page: page.next_page_token,
             events_missing: page.sales_missing,
-            events_elsewhere: remote,
+            events_elsewhere,
         })
     }
 
@@ -81,57 +80,46 @@ impl BoxOfficeAdmin {
         remote_sales(&map, node, caller.organiser.as_deref())
     }
 
-    /// Counts the events that a search misses. A search within one event misses none, because it is redirected.
-    fn count_unsearched(&self, search: &Search, caller: &Caller) -> usize {
-        match search.event {
-            Some(_) => 0,
-            None => self.remote_sales(caller).sales,
-        }
-    }
-
     /// Returns the events of the caller's organiser, or `None` if the caller may see all events.
     pub fn visible_event_ids(&self, caller: &Caller) -> Option<BTreeSet<SaleId>> {
         let own = caller.organiser.as_deref()?;
         let ids = self.node.event_index().newest(Some(own), usize::MAX);
-        Some(ids.into_iter().map(SaleId).collect())
+        Some(BTreeSet::from_iter(ids))
     }
 
     /// Searches the events and orders that the caller may see.
     async fn query_as(&self, caller: &Caller, mut query: Query) -> Answer<Page> {
         let scope = self.node.order_scope(caller);
         query.among = self.visible_event_ids(caller);
-        let event_id = query.event.map(|sale| sale.0);
         // A caller who is confined to one partner searches only its orders. `get_or_insert` sets that filter if the
         // query has none. If the query names another partner, nothing can match.
-        if let Some(own) = self.node.confined_to(scope, event_id).await?
+        if let Some(own) = self.node.confined_to(scope, query.event).await?
             && *query.partner.get_or_insert(own) != own
         {
             return Ok(Page::default());
         }
         let mut page = self.query_index(query).await?;
         // Visibility can differ by event, so filter the results too. Even a box office that sees all of an event's
-        // orders must not see other partners' leases (seats assigned for offline sale).
+        // orders must not see other partners' leases.
         let sales: BTreeSet<SaleId> = page.rows.iter().map(|row| row.sale).collect();
         for sale in sales {
-            if let Some(own) = self.node.confined_to(scope, Some(sale.0)).await? {
+            if let Some(own) = self.node.confined_to(scope, Some(sale)).await? {
                 page.rows.retain(|row| row.sale != sale || row.partner == own);
             } else if let Some(scope) = scope {
                 let mut rows = std::mem::take(&mut page.rows);
-                page.rows = self
-                    .node
-                    .read(&self.node.replica(sale.0)?, move |state, _| {
-                        rows.retain(|row| {
-                            row.sale != sale || !row.order.is_some_and(|id| scope.hides_lease(state, id))
-                        });
-                        rows
-                    })
-                    .await?;
+                let hide_leases = move |state: &Sale, _| {
+                    rows.retain(|row| row.sale != sale || !row.order.is_some_and(|id| scope.hides_lease(state, id)));
+                    rows
+                };
+                page.rows = self.node.read(&self.node.replica(sale)?, hide_leases).await?;
             }
         }
         Ok(page)
     }
 
-    async fn search(&self, kind: Kind, search: Search, caller: &Caller) -> Answer<Page> {
+    /// Also counts the events that the search misses. One within an event misses none, because it is redirected.
+    async fn search(&self, kind: Kind, search: Search, caller: &Caller) -> Answer<(Page, usize)> {
+        let missed = if search.event.is_some() { 0 } else { self.remote_sales(caller).sales };
         if let Some(event_id) = search.event {
             if let Some(own) = &caller.organiser {
                 self.node.check_event_owner(event_id, own)?;
@@ -141,7 +129,7 @@ impl BoxOfficeAdmin {
         }
         let query = Query {
             kind,
-            event: search.event.map(SaleId),
+            event: search.event,
             partner: search.partner.map(PartnerId),
             buyer: search.buyer.map(BuyerId),
             states: parse_states(search.state.as_deref().unwrap_or_default()),
@@ -151,7 +139,7 @@ impl BoxOfficeAdmin {
             page_token: search.page,
             ..Query::default()
         };
-        self.query_as(caller, query).await
+        Ok((self.query_as(caller, query).await?, missed))
     }
 
     async fn query_index(&self, query: Query) -> Result<Page, Problem> {
@@ -193,8 +181,7 @@ fn remote_sales(map: &Map, here: NodeId, organiser: Option<&str>) -> RemoteSales
     }
     for sale in map.sales.values() {
         // A sale whose ID has only been reserved has no orders.
-        let group = map.groups.get(&sale.group);
-        if let Some(group) = group
+        if let Some(group) = map.groups.get(&sale.group)
             && organiser.is_none_or(|own| own == sale.organiser)
             && sale.state != SaleState::Reserved
             && !group.replicas.contains(&here)
@@ -241,7 +228,7 @@ fn parse_states(text: &str) -> Vec<RowState> {
 fn order_row(row: &Row) -> OrderRow {
     OrderRow {
         order_id: id_text(row.order.map_or(0, |order| order.0)),
-        event_id: row.sale.0,
+        event_id: row.sale,
         hold_id: id_text(row.hold.0),
         partner_id: row.partner.0,
         channel: row.channel.0,
@@ -261,7 +248,7 @@ fn order_row(row: &Row) -> OrderRow {
 fn hold_row(row: &Row) -> HoldRow {
     HoldRow {
         hold_id: id_text(row.hold.0),
-        event_id: row.sale.0,
+        event_id: row.sale,
         partner_id: row.partner.0,
         channel: row.channel.0,
         buyer: id_text(row.buyer.0),

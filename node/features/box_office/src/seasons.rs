@@ -1,4 +1,5 @@
-//! Seasons for staff: their events, the parts of a season ticket, sales at the counter, and renewals.
+//! Shows seasons and season tickets to staff. A *season* is an organiser's events with the same season name, and a
+//! season ticket is one order with a *part* in each of them.
 
 mod counter;
 pub mod renewals;
@@ -42,7 +43,7 @@ impl BoxOfficeAdmin {
         let (own, map) = (self.node.event_entry(event_id)?, self.node.map());
         let (mut events, mut first_plan) = (Vec::new(), None);
         for id in event_ids(&self.node, event_id, &own.details.season)? {
-            let (is_included, mut differing_places) = (included.iter().any(|it| it.0 == id), 0);
+            let (is_included, mut differing_places) = (included.iter().any(|(other, _)| *other == id), 0);
             if is_included {
                 let plan = seat_names(&self.node, id).await?;
                 let first = Arc::clone(first_plan.get_or_insert_with(|| Arc::clone(&plan)));
@@ -78,27 +79,23 @@ impl BoxOfficeAdmin {
         _: &Call,
         GetSeasonOrder { event_id, order_id: order }: GetSeasonOrder,
     ) -> Answer<SeasonOrder> {
-        let invitation = self.node.query(event_id, move |sale, now_ms| {
-            sale.order(order).map(|_| {
-                let invitation = sale.renewal_invitation(order, now_ms).cloned();
-                (invitation, sale.email_changes(order))
-            })
+        let read = self.node.query(event_id, move |sale, now_ms| {
+            sale.order(order).map(|_| (sale.renewal_invitation(order, now_ms).cloned(), sale.email_changes(order)))
         });
-        let (invitation, email_changes) =
-            invitation.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+        let (invitation, email_changes) = read.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
         let (mut parts, mut renewal) = (Vec::new(), None);
         for (id, part) in self.node.season_parts(event_id, order).await? {
             parts.push(SeasonOrderPart { date: date(&self.node, id)?, tickets: part.places.len(), total: part.total });
         }
         parts.sort_by(|a, b| a.date.starts_at.cmp(&b.date.starts_at));
-        if let Some(invitation) = invitation.filter(|it| self.node.event_entry(it.event.0).is_ok()) {
+        if let Some(invitation) = invitation.filter(|it| self.node.event_entry(it.event).is_ok()) {
             let code = invitation.period.code_after(order, email_changes);
-            let offer = self.node.try_event_query(invitation.event.0, GetRenewal { code }).await?;
+            let offer = self.node.try_event_query(invitation.event, GetRenewal { code }).await?;
             let is_renewed = offer == Err(Rejection::HoldConfirmed);
             let places = offer.into_iter().flat_map(|(offer, _)| offer.places);
             renewal = Some(OrderRenewal {
                 season: invitation.season.clone(),
-                event_id: invitation.event.0,
+                event_id: invitation.event,
                 until: time_text(invitation.period.until_ms),
                 renewal_code: id_text(code),
                 is_renewed,
@@ -113,7 +110,7 @@ impl BoxOfficeAdmin {
     }
 }
 
-/// Refuses to put an event into a season that only happens to have the wanted name. `joins` is the caller's choice.
+/// Refuses a season name that only unrelated events use. `joins` overrides the guess whether they are related.
 pub fn check_name(node: &LocalNode, event: &SaleEntry, joins: Option<bool>) -> Answer<()> {
     let map = node.map();
     let mut others = onsale_engine::season::events(&map, event, &event.details.season);
@@ -128,7 +125,7 @@ pub fn check_name(node: &LocalNode, event: &SaleEntry, joins: Option<bool>) -> A
     Err(conflict(message!("season.taken", event.details.season)))
 }
 
-fn date(node: &LocalNode, event_id: u64) -> Answer<Date> {
+fn date(node: &LocalNode, event_id: SaleId) -> Answer<Date> {
     let entry = node.event_entry(event_id)?;
     Ok(Date {
         event_id,
@@ -138,13 +135,13 @@ fn date(node: &LocalNode, event_id: u64) -> Answer<Date> {
 }
 
 /// Lists a season of this event's organiser, by date.
-fn event_ids(node: &LocalNode, event_id: u64, name: &str) -> Answer<Vec<u64>> {
+fn event_ids(node: &LocalNode, event_id: SaleId, name: &str) -> Answer<Vec<SaleId>> {
     let (own, map) = (node.event_entry(event_id)?, node.map());
-    Ok(Vec::from_iter(onsale_engine::season::events(&map, &own, name).iter().map(|it| it.sale_id)))
+    Ok(Vec::from_iter(onsale_engine::season::events(&map, &own, name).iter().map(|it| SaleId(it.sale_id))))
 }
 
 /// Returns the events that a season ticket includes if it is sold now.
-async fn included_events(node: &LocalNode, event_id: u64) -> Answer<Vec<(u64, Overview)>> {
+async fn included_events(node: &LocalNode, event_id: SaleId) -> Answer<Vec<(SaleId, Overview)>> {
     let (own, mut events) = (node.event_entry(event_id)?, Vec::new());
     for id in event_ids(node, event_id, &own.details.season)? {
         if node.event_entry(id)?.starts_at_ms > node.confirmed_ms() as i64 {
@@ -156,7 +153,7 @@ async fn included_events(node: &LocalNode, event_id: u64) -> Answer<Vec<(u64, Ov
 }
 
 /// Works like `included_events`, and refuses if no season ticket can be sold.
-async fn events_to_sell(node: &LocalNode, event_id: u64) -> Answer<Vec<(u64, Overview)>> {
+async fn events_to_sell(node: &LocalNode, event_id: SaleId) -> Answer<Vec<(SaleId, Overview)>> {
     let events = included_events(node, event_id).await?;
     if !(2..=EVENTS_MAX).contains(&events.len()) {
         return Err(conflict(message!("season.size", EVENTS_MAX)));
@@ -164,15 +161,15 @@ async fn events_to_sell(node: &LocalNode, event_id: u64) -> Answer<Vec<(u64, Ove
     Ok(events)
 }
 
-async fn layout(node: &LocalNode, event_id: u64) -> Answer<Bytes> {
-    Ok(node.organiser_client().layout(SaleId(event_id)).await.map_err(|reason| Problem::failed(reason, 0))?)
+async fn layout(node: &LocalNode, event_id: SaleId) -> Answer<Bytes> {
+    Ok(node.organiser_client().layout(event_id).await.map_err(|reason| Problem::failed(reason, 0))?)
 }
 
-pub async fn seat_names(node: &LocalNode, event_id: u64) -> Answer<Arc<SeatMap>> {
+pub async fn seat_names(node: &LocalNode, event_id: SaleId) -> Answer<Arc<SeatMap>> {
     let layout = layout(node, event_id).await?;
     Ok(node.seat_name_cache.map(&layout).map_err(internal)?)
 }
 
 fn conflict(reason: impl Into<Message>) -> Refusal {
-    Problem::new(Reason::Conflict, reason.into()).permanent().into()
+    Problem::new(Reason::Conflict, reason).permanent().into()
 }

@@ -9,7 +9,7 @@ use onsale_api::operations::box_office::tickets::{CheckTicket, GetScannerKey};
 use onsale_api::problem::Problem;
 use onsale_api::responses::{ScannerKey, TicketCheck};
 use onsale_auth::secret::random;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
@@ -42,18 +42,15 @@ impl BoxOfficeAdmin {
     /// Reports whether a barcode belongs to a valid ticket. Ignores the entry rules and records nothing.
     async fn check_ticket(&self, _: &Call, CheckTicket { event_id, body }: CheckTicket) -> Answer<TicketCheck> {
         let code = body.into_text()?;
-        let handle = self.node.leading_replica(event_id)?;
-        let found = self.node.read(&handle, move |sale, now_ms| verify(sale, event_id, &code, now_ms));
+        let replica = self.node.leading_replica(event_id)?;
+        let found = self.node.read(&replica, move |sale, now_ms| verify(sale, event_id, &code, now_ms));
         let ValidTicket { payload, ticket, number_ending, priced } = match found.await? {
             Ok(found) => found,
             Err(reason) => return Ok(TicketCheck { why: reason, ..TicketCheck::default() }),
         };
         let map = self.node.read_layout(event_id).await?.map;
         let run = onsale_core::outcome::SeatRun { section: ticket.place.section, count: 1, first: ticket.place.seat };
-        let kind = priced.and_then(|priced| {
-            let kind = priced.price_list.list.types.get(usize::from(ticket.kind?))?;
-            Some(kind.id.clone())
-        });
+        let kind = priced.and_then(|it| Some(it.price_list.list.types.get(usize::from(ticket.kind?))?.id.clone()));
         Ok(TicketCheck {
             is_good: true,
             why: Message::default(),
@@ -66,7 +63,7 @@ impl BoxOfficeAdmin {
     }
 
     /// Returns the public key that verifies the event's barcodes. The first request creates it.
-    pub fn scanner_key(&self, event_id: u64, key: IdempotencyKey) -> BoxFuture<'_, Answer<ScannerKey>> {
+    pub fn scanner_key(&self, event_id: SaleId, key: IdempotencyKey) -> BoxFuture<'_, Answer<ScannerKey>> {
         Box::pin(async move {
             let secret = match self.ticket_secret(event_id).await? {
                 Some(secret) => secret,
@@ -77,7 +74,7 @@ impl BoxOfficeAdmin {
     }
 
     /// Creates the event's ticket secret unless it exists, and returns the stored secret.
-    pub fn ensure_secret(&self, event_id: u64, key: IdempotencyKey) -> BoxFuture<'_, Answer<[u8; 32]>> {
+    pub fn ensure_secret(&self, event_id: SaleId, key: IdempotencyKey) -> BoxFuture<'_, Answer<[u8; 32]>> {
         Box::pin(async move {
             self.node.leading_replica(event_id)?;
             let secret = random().map_err(internal)?;
@@ -89,13 +86,13 @@ impl BoxOfficeAdmin {
         })
     }
 
-    async fn ticket_secret(&self, event_id: u64) -> Answer<Option<[u8; 32]>> {
+    async fn ticket_secret(&self, event_id: SaleId) -> Answer<Option<[u8; 32]>> {
         self.node.read(&self.node.leading_replica(event_id)?, |sale, _| sale.ticket_secret()).await
     }
 }
 
 /// Returns a barcode's ticket, or the reason why it is not valid.
-fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, Message> {
+fn verify(sale: &Sale, event_id: SaleId, code: &str, now_ms: u64) -> Result<ValidTicket, Message> {
     let unsigned = Claim::unsigned_in(sale, code);
     let payload = match &unsigned {
         Some(Claim::Code(payload)) => *payload,

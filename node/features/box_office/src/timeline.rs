@@ -15,7 +15,7 @@ use onsale_api::operations::box_office::orders::{GetTimeline, Kind, RelatedOrder
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
@@ -53,7 +53,7 @@ impl BoxOfficeAdmin {
             Some((steps, number, sale.audit_log(), sale.outbox_of(number), sale.extensions().clock_offsets.clone()))
         });
         let (mut steps, number, log, outbox, offsets) =
-            (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+            read.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
         // Neither list has an index by order, so their copies are searched on another thread.
         let search = blocking(move || {
             let entries = Vec::from_iter(outbox);
@@ -78,9 +78,9 @@ impl BoxOfficeAdmin {
         steps.sort_by_key(|step| step.at_ms);
         for step in &mut steps {
             step.at = time_text(offsets.date_of(step.at_ms));
-        }
-        for step in steps.iter_mut().filter(|step| !step.by.is_empty()) {
-            step.by = clerk_name(&self.node, &step.by);
+            if !step.by.is_empty() {
+                step.by = clerk_name(&self.node, &step.by);
+            }
         }
         // The order must open even while its organiser is unavailable.
         let suppressed =
@@ -89,7 +89,7 @@ impl BoxOfficeAdmin {
     }
 }
 
-async fn is_suppressed(node: &LocalNode, event_id: u64, order: OrderId) -> Option<bool> {
+async fn is_suppressed(node: &LocalNode, event_id: SaleId, order: OrderId) -> Option<bool> {
     let read = node.query(event_id, move |sale, _| sale.contact_entry(order).map(|it| Arc::clone(&it.envelope)));
     let contact = read.await.ok()??;
     let address = node.decryptor(event_id).decrypt(Some(&contact)).ok()?.mail;
@@ -105,7 +105,7 @@ fn ticket_number(order: u32, place: Option<u16>) -> String {
 }
 
 /// Returns the steps that are stored with the order. The first is its sale.
-fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Option<Vec<Step>> {
+fn stored_steps(sale: &Sale, event_id: SaleId, order: OrderId, number: u32) -> Option<Vec<Step>> {
     let step_with_clerk = |at_ms: u64, kind: Kind| {
         let entry = sale.till_entries(order).find(|entry| entry.at_ms == at_ms);
         Step { by: entry.map(|it| it.tender.clerk.clone()).unwrap_or_default(), ..Step::new(at_ms, kind) }
@@ -113,7 +113,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     let origin = if sale.is_imported(order) { Kind::Imported } else { Kind::Sold };
     let old = sale.exchanged_from(order);
     let mut steps = vec![Step {
-        exchange: old.map(|((event, order), _)| RelatedOrder::new(event.0, order)),
+        exchange: old.map(|((event, order), _)| RelatedOrder::new(event, order)),
         ..step_with_clerk(sale.order(order)?.placed_at_ms, origin)
     }];
     if sale.is_undone_order(order) {
@@ -128,13 +128,12 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
         let is_void =
             sale.till_entries(order).any(|it| it.at_ms == reversal.at_ms && matches!(it.purpose, Purpose::Void));
         let new_seats = after_sale.exchanges.iter().find(|(at, _)| *at == index);
-        let rebookings = &after_sale.rebooked;
-        let new_date = rebookings.iter().find(|it| it.reversal == Some(index));
+        let rebooking = after_sale.rebooked.iter().find(|it| it.reversal == Some(index));
         steps.push(Step {
             reversal: Some(index),
             detail: String::from(if is_void { "void" } else { "" }),
             exchange: (new_seats.map(|(_, new)| RelatedOrder::new(event_id, *new)))
-                .or(new_date.map(|it| RelatedOrder::new(it.event.0, it.order))),
+                .or(rebooking.map(|it| RelatedOrder::new(it.event, it.order))),
             ..step_with_clerk(reversal.at_ms, Kind::Reversal)
         });
     }
@@ -165,17 +164,14 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
     for record in records.filter(|it| it.rejection == 0 && it.kind != CommandKind::NoteReading as u8) {
         // The principal has the staff member (`actor`), the request's path (`object`) and its idempotency key (`call`).
         let principal = Byline::decode(record.principal.as_slice()).unwrap_or_default();
-        let path_param = |name: &str| {
-            let segments = principal.object.split('/');
-            segments.skip_while(|segment| *segment != name).nth(1)
-        };
+        let path_param = |name: &str| principal.object.split('/').skip_while(|segment| *segment != name).nth(1);
         let target = path_param("orders").or(path_param("debts"));
         let target = target.and_then(|id| requests::id("order_id", id).ok().map(OrderId));
         // A counter order's ID is the idempotency key of the request that placed it, so this record belongs to the
         // sale, which is the first step. If its path names another order, the sale was an exchange for that order.
         if principal.call[..] == order.0.to_be_bytes() {
             steps[0].exchange =
-                target.filter(|old| *old != order).map(|old| RelatedOrder::new(principal.event_id, old));
+                target.filter(|old| *old != order).map(|old| RelatedOrder::new(SaleId(principal.event_id), old));
             steps[0].by = principal.actor;
             continue;
         }
@@ -197,8 +193,8 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
                 let reversals = steps.iter_mut().filter(|it| it.kind == Kind::Reversal);
                 // An exchange for another event is decided later. Its new order's ID is the request's key.
                 let key = principal.call[..].try_into().map(u128::from_be_bytes).map(id_text).unwrap_or_default();
-                let is_its = |step: &Step| step.exchange.iter().any(|it| it.order_id == key);
-                for step in reversals.filter(|it| it.at_ms == record.at_ms || is_its(it)) {
+                let is_its_exchange = |step: &Step| step.exchange.iter().any(|it| it.order_id == key);
+                for step in reversals.filter(|it| it.at_ms == record.at_ms || is_its_exchange(it)) {
                     step.by.clone_from(&principal.actor);
                 }
                 continue;

@@ -81,14 +81,14 @@ impl CustomerAdmin {
             Problem::unknown_outcome()
                 .with_explanation("some purchases may still have the old address. Repeat the request")
         };
-        // The other addresses are wrong or out of use, and the new one's owner must confirm for themselves.
+        // Consents do not move to the new address, whose owner must give their own.
         let stale = Vec::from_iter(marketing.active().map(|it| it.key).filter(|it| *it != key));
         if !stale.is_empty() {
             self.withdraw_consents(&organiser, stale).await?;
         }
         let (mut moved, mut unchanged) = (BTreeSet::new(), 0);
         for found in contacts.iter().filter(|it| it.key != key) {
-            let (event, contact) = (found.event.0, &found.contact);
+            let (event, contact) = (found.event, &found.contact);
             // The order of a gift is the giver's, and a disowned one is a stranger's.
             if contact.order.is_none() || contact.kind == ContactKind::Gift || contact.is_disowned {
                 unchanged += 1;
@@ -120,11 +120,11 @@ impl CustomerAdmin {
         self.erase_findings(&self.customer_entries(&call.caller, id).await?).await
     }
 
-    /// Returns the customer's contacts, and what a request for their addresses would cover at this organiser, such as
-    /// the names that they gave in a waiting room.
+    /// Returns the customer's contacts, and this organiser's other entries for their email addresses, such as the names
+    /// that they gave in a waiting room.
     async fn customer_entries(&self, caller: &Caller, id: u128) -> Answer<Findings> {
         let Loaded { marketing, organiser, contacts, .. } = self.whole_customer(caller, id).await?;
-        let mut entries = BTreeSet::from_iter(contacts.iter().map(|it| (it.event.0, it.contact.number)));
+        let mut entries = BTreeSet::from_iter(contacts.iter().map(|it| (it.event, it.contact.number)));
         let addresses =
             BTreeSet::from_iter(contacts.iter().filter_map(|it| onsale_units::email::address(&it.person.mail)));
         let confined = Caller { organiser: Some(organiser.as_str().into()), ..caller.clone() };

@@ -1,4 +1,4 @@
-//! Corrects the address in a buyer's contact details.
+//! Validates changes to a buyer's contact details, and moves all orders of a purchase to a corrected email address.
 
 use futures::future::BoxFuture;
 use onsale_admin::LocalNode;
@@ -8,7 +8,7 @@ use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::responses::Applied;
-use onsale_core::ids::{IdempotencyKey, OrderId};
+use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::money::gift_cards::SellsGiftCards;
 use onsale_domain::orders::vault::Origin;
@@ -18,13 +18,14 @@ use crate::CustomerAdmin;
 
 impl CustomerAdmin {
     /// Returns the commands that move a purchase to another email address, with that of the named order last.
+    /// By default, its ticket codes are replaced only if it comes from Onsale's own shop.
     pub fn address_change<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         order: OrderId,
         mail: &'a str,
         keeps_codes: Option<bool>,
-    ) -> BoxFuture<'a, Answer<Vec<(u64, Service)>>> {
+    ) -> BoxFuture<'a, Answer<Vec<(SaleId, Service)>>> {
         Box::pin(async move {
             let purchase = self.purchase_contacts(event_id, order).await?;
             let details = ContactDetails { email: Some(mail.into()), ..ContactDetails::default() };
@@ -38,7 +39,7 @@ impl CustomerAdmin {
     pub(crate) async fn correct_address(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         number: u32,
         mail: &str,
         keeps_codes: bool,
@@ -46,13 +47,13 @@ impl CustomerAdmin {
         let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
         let origin = findings.entries().find(|it| it.number == number).map(|it| it.kept.origin);
         if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
-            // A gift card from the counter is on paper, and may have been given away. Only `None` looks at its origin.
-            // A node of the previous release cannot answer this, and its cards get new codes.
+            // A gift card from the counter is on paper and may have been given away, so `None` lets its origin decide.
+            // If the event's node is too old to answer, the card gets a new code.
             let is_card = self.node.event_entry(event_id)?.starts_at_ms == 0
                 && self.node.event_query(event_id, SellsGiftCards).await.unwrap_or(false);
-            let keeps_codes = (keeps_codes || !is_card).then_some(keeps_codes);
+            let keeps_codes = if is_card && !keeps_codes { None } else { Some(keeps_codes) };
             let commands = self.address_change(event_id, order, mail, keeps_codes).await?;
-            send_in_order(&self.node, IdempotencyKey(0), commands).await?;
+            send_in_order(&self.node, IdempotencyKey::NONE, commands).await?;
         }
         Ok(())
     }
@@ -62,7 +63,7 @@ impl CustomerAdmin {
 pub fn send_in_order(
     node: &LocalNode,
     key: IdempotencyKey,
-    commands: Vec<(u64, Service)>,
+    commands: Vec<(SaleId, Service)>,
 ) -> BoxFuture<'_, Answer<Option<Applied>>> {
     Box::pin(async move {
         let mut last = None;

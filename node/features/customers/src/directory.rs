@@ -12,6 +12,7 @@ use onsale_api::operation::Id;
 use onsale_api::operations::customers::directory::GetCustomer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::table::decimal;
 use onsale_api::text::{id_text, time_text};
 use onsale_core::ids::SaleId;
 use onsale_domain::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer};
@@ -60,12 +61,11 @@ impl CustomerAdmin {
             is_complete &= has_all_tags;
             marketing = Some(view);
         }
-        let memberships = memberships.unwrap_or_default();
         Ok(CustomerDetails {
             customer: summary(&loaded.organiser, &loaded.customer, &loaded.contacts, &loaded.marketing)
                 .ok_or_else(unknown)?,
             history: loaded.contacts.iter().filter_map(|it| self.history_item(it)).collect(),
-            memberships,
+            memberships: memberships.unwrap_or_default(),
             marketing,
             has_more: loaded.has_more,
             is_complete,
@@ -77,6 +77,7 @@ impl CustomerAdmin {
         customers.ok_or_else(|| Problem::new(Reason::NotReady, "this node is still catching up. Try again shortly"))
     }
 
+    /// Returns the restriction of a caller who may not see all orders.
     pub(crate) fn customer_viewer(&self, caller: &Caller) -> Option<Viewer> {
         self.node.order_scope(caller).map(OrderScope::viewer).filter(|it| it.all_orders != Some(true))
     }
@@ -110,17 +111,14 @@ impl CustomerAdmin {
     }
 
     pub(crate) async fn audit_contacts(&self, events: BTreeSet<SaleId>, kind: DisclosureKind) -> Answer<()> {
-        let notes = Vec::from_iter(events.into_iter().map(|event| self.node.audit_read(event.0, kind).boxed()));
+        let notes = Vec::from_iter(events.into_iter().map(|event| self.node.audit_read(event, kind).boxed()));
         run_all(notes).await.into_iter().collect()
     }
 
     pub(crate) fn history_item(&self, found: &Found) -> Option<CustomerItem> {
-        let (contact, event) = (&found.contact, self.node.event_entry(found.event.0).ok()?);
-        let total = contact
-            .total
-            .clone()
-            .map(|(minor, (currency, decimals))| (onsale_api::table::decimal(minor, decimals), currency));
-        let (total, currency) = total.unzip();
+        let (contact, event) = (&found.contact, self.node.event_entry(found.event).ok()?);
+        let total = contact.total.clone();
+        let (total, currency) = total.map(|(minor, (code, decimals))| (decimal(minor, decimals), code)).unzip();
         Some(CustomerItem {
             kind: match contact.kind {
                 ContactKind::Order => "order",
@@ -134,9 +132,9 @@ impl CustomerAdmin {
                 ContactKind::Reminder => "reminder",
             },
             at: time_text(contact.at_ms),
-            event_id: event.sale_id,
+            event_id: found.event,
             starts_at: (event.starts_at_ms != 0)
-                .then(|| self.node.zone(event.sale_id).local(event.starts_at_ms).to_string()),
+                .then(|| self.node.zone(found.event).local(event.starts_at_ms).to_string()),
             event: event.name,
             test_mode: event.test_mode,
             order_id: contact.order.map(|order| id_text(order.0)),
@@ -152,7 +150,7 @@ impl CustomerAdmin {
 
 /// Returns an ID that also names the organiser.
 pub fn public_id(organiser: &str, id: CustomerId) -> u128 {
-    (u128::from(SaleId::of_organiser(organiser, 0).0) << 64) | u128::from(id)
+    (u128::from(SaleId::of_organiser(organiser).0) << 64) | u128::from(id)
 }
 
 pub(crate) fn address_of(person: &Person) -> String {
@@ -173,12 +171,8 @@ pub(crate) fn summary(
     let people = |key: u128| {
         // A subscriber may have no contact left.
         let subscriber = marketing.active().filter(move |it| it.key == key);
-        contacts
-            .iter()
-            .copied()
-            .filter(move |it| it.key == key)
-            .map(|it| &it.person)
-            .chain(subscriber.map(|it| &it.person))
+        let own = contacts.iter().copied().filter(move |it| it.key == key);
+        own.map(|it| &it.person).chain(subscriber.map(|it| &it.person))
     };
     let keys = || customer.addresses.iter().map(|it| it.key);
     let detail = |field: fn(&Person) -> &String| {

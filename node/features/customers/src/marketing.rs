@@ -49,7 +49,8 @@ impl CustomerAdmin {
     pub fn count_subscribers<'a>(&'a self, organiser: &'a str, tag: Option<TagId>) -> BoxFuture<'a, Answer<u32>> {
         Box::pin(async move {
             let segment = self.segment(organiser, tag, false).await?;
-            Ok(self.node.query_organiser(organiser, &CountCustomers { segment }).await?.1)
+            let (_, subscribers) = self.node.query_organiser(organiser, &CountCustomers { segment }).await?;
+            Ok(subscribers)
         })
     }
 
@@ -92,18 +93,18 @@ impl CustomerAdmin {
             let query = ListSubscribers { segment: segment.clone(), after, count: EXPORT_PAGE };
             let (records, next) = self.consent_page(organiser, query).await?;
             for record in records {
-                let (it, to) = (view(&record), self.as_subscriber(organiser, &record)?);
+                let (consent, subscriber) = (view(&record), self.as_subscriber(organiser, &record)?);
                 let cells = [
-                    to.person.name,
-                    it.email,
-                    it.language,
-                    it.wording,
-                    it.shop,
-                    it.event_id.to_string(),
-                    it.order_id,
-                    it.requested_at,
-                    it.confirmed_at,
-                    to.unsubscribe_url,
+                    subscriber.person.name,
+                    consent.email,
+                    consent.language,
+                    consent.wording,
+                    consent.shop,
+                    consent.event_id.to_string(),
+                    consent.order_id,
+                    consent.requested_at,
+                    consent.confirmed_at,
+                    subscriber.unsubscribe_url,
                 ];
                 rows.push(Vec::from(cells.map(Cell::Text)));
             }
@@ -137,7 +138,7 @@ impl CustomerAdmin {
 
     pub(crate) async fn withdraw_consents(&self, organiser: &str, keys: Vec<Key>) -> Answer<Applied> {
         let command = Service::WithdrawConsents { keys, by_staff: true };
-        self.node.run_for_organiser(organiser, IdempotencyKey(0), command).await
+        self.node.run_for_organiser(organiser, IdempotencyKey::NONE, command).await
     }
 
     pub(crate) async fn visible_consents(
@@ -164,7 +165,7 @@ impl CustomerAdmin {
         Ok((CustomerMarketing { tags, consents }, is_complete))
     }
 
-    /// Fails if an event is unreadable, so that a campaign misses nobody. A deleted tag matches nobody.
+    /// Returns a tag's customers, or none for a deleted tag. An unreadable event fails it, so that nobody is missed.
     async fn segment(&self, organiser: &str, tag: Option<TagId>, may_be_stale: bool) -> Answer<Option<Segment>> {
         let Some(tag) = tag else { return Ok(None) };
         let (client, mut tags) = (self.customer_client()?, self.node.query_organiser(organiser, &ListTags).await?);
@@ -185,7 +186,7 @@ impl CustomerAdmin {
 
     fn as_subscriber(&self, organiser: &str, record: &Record) -> Result<Subscriber, Problem> {
         let master = self.node.router().master_file().open().map_err(Problem::rejected)?;
-        let token = withdrawal_token(&master, SaleId::of_organiser(organiser, 0), record.key);
+        let token = withdrawal_token(&master, SaleId::of_organiser(organiser), record.key);
         let (stored, partner) = (&record.person.order_url, record.consent.source.partner);
         let dispatcher = self.node.dispatcher();
         let current =
@@ -209,7 +210,7 @@ fn view(record: &Record) -> ConsentRecord {
         wording: record.wording().to_owned(),
         language: person.language.clone(),
         shop: person.order_url.clone(),
-        event_id: consent.source.event.0,
+        event_id: consent.source.event,
         order_id: id_text(consent.source.order.0),
         requested_at: time_text(consent.source.at_ms),
         confirmed_at: time_text(consent.confirmed_ms),

@@ -1,4 +1,5 @@
-//! Gives members their benefits in person: member tickets at the counter, and entry at the door.
+//! Gives members their benefits in person: member tickets at the counter, and entry at the door. A membership *plan* is
+//! an event whose tickets are the members' *cards*.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -55,7 +56,7 @@ impl CustomerAdmin {
         cards.retain(|(_, it)| entry.test_mode || !it.is_test);
         cards.sort_by_key(|(_, it)| it.cards[0].status != CardStatus::Active);
         cards.truncate(MATCHES_MAX);
-        let plans = BTreeSet::from_iter(cards.iter().map(|it| it.0));
+        let plans = BTreeSet::from_iter(cards.iter().map(|(plan, _)| *plan));
         self.audit_contacts(plans, DisclosureKind::List).await?;
         let mut matches = Vec::new();
         for (plan, found) in cards {
@@ -64,14 +65,13 @@ impl CustomerAdmin {
                 member: self.member_card(plan, card)?,
                 tickets_left: 0,
                 ticket_types: Vec::new(),
-                admits: card.status == CardStatus::Active && found.plan.admits_to(SaleId(event_id)),
+                admits: card.status == CardStatus::Active && found.plan.admits_to(event_id),
             };
             if let Some((member, left)) = self.benefit_of(event_id, plan, found, channel, None).await? {
                 let types = self.node.read(&replica, move |sale, now_ms| {
                     let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
-                    Vec::from_iter(
-                        offer.types().filter(|(_, it)| !it.audience.members.is_empty()).map(|(_, it)| it.id.clone()),
-                    )
+                    let for_members = offer.types().filter(|(_, it)| !it.audience.members.is_empty());
+                    Vec::from_iter(for_members.map(|(_, it)| it.id.clone()))
                 });
                 (row.tickets_left, row.ticket_types) = (left, types.await?);
             }
@@ -80,10 +80,10 @@ impl CustomerAdmin {
         Ok(MemberMatches { matches })
     }
 
-    /// Returns what a valid card and its customer's other cards are worth, as the shop would count it.
+    /// Returns a valid card's member and the member tickets that are left, counting its customer's other cards too.
     async fn benefit_of(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         plan: SaleId,
         found: PlanCards,
         channel: ChannelId,
@@ -96,14 +96,14 @@ impl CustomerAdmin {
             None => Vec::new(),
         };
         cards.push((plan, found));
-        Ok(client.benefit(SaleId(event_id), &cards, channel, hold).await.map_err(unavailable)?)
+        Ok(client.benefit(event_id, &cards, channel, hold).await.map_err(unavailable)?)
     }
 
-    /// Makes the hold that a cart is about to get a member's, or the public's if there is no card.
+    /// Attaches a card's member to the hold that a cart is about to get. Without a card, it detaches the member.
     pub fn attach_counter_member<'a>(
         &'a self,
         caller: &'a Caller,
-        event_id: u64,
+        event_id: SaleId,
         new: HoldId,
         replaces: Option<HoldId>,
         code: Option<String>,
@@ -129,11 +129,12 @@ impl CustomerAdmin {
                     let found = client.cards_with_code(&organiser, &code).await.map_err(unavailable)?.pop();
                     let (plan, found) = found.ok_or_else(refused)?;
                     let benefit = self.benefit_of(event_id, plan, found, seller(caller).1, Some(hold));
-                    Some(Box::new(benefit.await?.ok_or_else(refused)?.0))
+                    let (member, _) = benefit.await?.ok_or_else(refused)?;
+                    Some(Box::new(member))
                 }
             };
             let command = Service::AttachMember { hold, member };
-            self.node.command_as(seller(caller), event_id, IdempotencyKey(0), command.into()).await?;
+            self.node.command_as(seller(caller), event_id, IdempotencyKey::NONE, command.into()).await?;
             Ok(())
         })
     }
@@ -141,7 +142,7 @@ impl CustomerAdmin {
     /// Checks a membership card in or out. Returns `None` if the scan is not of a card.
     pub fn redeem_card<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         request: &'a Redeem,
     ) -> BoxFuture<'a, Answer<Option<Verdict>>> {
@@ -156,7 +157,7 @@ impl CustomerAdmin {
                 return Ok(None);
             };
             let admits = |plan: SaleId, found: &PlanCards| {
-                (plan.0 == event_id || found.plan.admits_to(SaleId(event_id))) && (entry.test_mode || !found.is_test)
+                (plan == event_id || found.plan.admits_to(event_id)) && (entry.test_mode || !found.is_test)
             };
             // An imported barcode may be in several plans.
             let best = all.into_iter().max_by_key(|(plan, it)| {
@@ -167,7 +168,7 @@ impl CustomerAdmin {
                 return Ok(found.refusal.map(|reason| Verdict::refusal(reason, void_card(reason))));
             };
             // A number is easier to guess, so it must not pass as a barcode.
-            if request.code.is_some() && TicketId::parse_display_number(plan.0, text.trim()).ok() == Some(card.number) {
+            if request.code.is_some() && TicketId::parse_display_number(plan, text.trim()).ok() == Some(card.number) {
                 return Ok(None);
             }
             let row = self.member_card(plan, card)?;
@@ -194,21 +195,23 @@ impl CustomerAdmin {
         })
     }
 
-    async fn record_visit(&self, event_id: u64, command: Service) -> Answer<Verdict> {
-        let is = |problem: &Problem, rejection| problem.reason == Problem::rejected(rejection).reason;
-        match self.node.run_service(event_id, IdempotencyKey(0), command).await {
-            Ok(_) => Ok(Verdict { passes: true, ..Verdict::default() }),
-            Err(Refusal::Problem(it)) if is(&it, Rejection::EntryRefused) => {
-                Ok(Verdict::refusal(Reason::AlreadyRedeemed, message!("members.inside")))
-            }
-            Err(Refusal::Problem(it)) if is(&it, Rejection::SoldOut { free: 0, held: 0, next_deadline_ms: 0 }) => {
-                Ok(Verdict::refusal(Reason::Rules, message!("members.full")))
-            }
-            Err(Refusal::Problem(it)) if is(&it, Rejection::DocumentNeeded) => {
-                Ok(Verdict::refusal(Reason::Product, message!("members.no_entry")))
-            }
-            Err(Refusal::Problem(it)) if is(&it, Rejection::EventCancelled) => Ok(Verdict::event_cancelled()),
-            Err(refusal) => Err(refusal),
+    async fn record_visit(&self, event_id: SaleId, command: Service) -> Answer<Verdict> {
+        let problem = match self.node.run_service(event_id, IdempotencyKey::NONE, command).await {
+            Ok(_) => return Ok(Verdict { passes: true, ..Verdict::default() }),
+            Err(Refusal::Problem(problem)) => problem,
+            Err(redirect) => return Err(redirect),
+        };
+        let is = |rejection| problem.reason == Problem::rejected(rejection).reason;
+        if is(Rejection::EntryRefused) {
+            Ok(Verdict::refusal(Reason::AlreadyRedeemed, message!("members.inside")))
+        } else if is(Rejection::SoldOut { free: 0, held: 0, next_deadline_ms: 0 }) {
+            Ok(Verdict::refusal(Reason::Rules, message!("members.full")))
+        } else if is(Rejection::DocumentNeeded) {
+            Ok(Verdict::refusal(Reason::Product, message!("members.no_entry")))
+        } else if is(Rejection::EventCancelled) {
+            Ok(Verdict::event_cancelled())
+        } else {
+            Err(problem.into())
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Sets up membership plans, and lists, exports and changes their cards.
+//! Lists membership plans, and lists, exports and changes their cards. A plan is an event whose tickets are the cards.
 
 use futures::future::BoxFuture;
 use onsale_admin::refusals::internal;
@@ -49,11 +49,12 @@ impl CustomerAdmin {
         organisers.retain(|name, _| call.caller.can_access(name));
         for organiser in organisers.into_keys() {
             let ids = client.plans(&organiser).await.map_err(unavailable)?;
-            let none = Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
-            for (id, found) in client.cards(none).await.map_err(unavailable)? {
+            let no_cards =
+                Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
+            for (id, found) in client.cards(no_cards).await.map_err(unavailable)? {
                 plans.push(MembershipPlan {
-                    event_id: id.0,
-                    name: self.node.event_entry(id.0)?.name,
+                    event_id: id,
+                    name: self.node.event_entry(id)?.name,
                     organiser: organiser.clone(),
                     test_mode: found.is_test,
                     is_on_sale: found.is_on_sale,
@@ -73,22 +74,25 @@ impl CustomerAdmin {
             let ticket = sale.tickets(order)?.into_iter().find(|it| it.number.place == place);
             Ok(sale.card_period(&ticket.ok_or(Rejection::UnknownTicket)?))
         });
-        let old = old.await?.map_err(Problem::rejected)?.ok_or_else(not_a_plan)?;
+        let old = old.await?.map_err(Problem::rejected)?;
+        let old = old.ok_or_else(|| Problem::bad_request(message!("members.no_plan")))?;
         let period = parse_period(
             &request.valid_from.unwrap_or_else(|| day_text(old.first)),
             &request.valid_until.unwrap_or_else(|| day_text(old.last)),
         )?;
         let cards =
             vec![CardChange { order, place, period: (period != old).then_some(period), is_ended: request.is_ended }];
-        let change = MembershipChange::Cards { cards };
-        self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await
+        self.change_memberships(event_id, MembershipChange::Cards { cards }).await
     }
 
-    pub fn change_cards<'a>(&'a self, event_id: u64, cards: &'a [CardChange]) -> BoxFuture<'a, Answer<()>> {
+    async fn change_memberships(&self, event_id: SaleId, change: MembershipChange) -> Answer<Applied> {
+        self.node.run_service(event_id, IdempotencyKey::NONE, Service::ChangeMemberships { change }).await
+    }
+
+    pub fn change_cards<'a>(&'a self, event_id: SaleId, cards: &'a [CardChange]) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
             for cards in cards.chunks(CARDS_PER_COMMAND) {
-                let change = MembershipChange::Cards { cards: cards.to_vec() };
-                self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
+                self.change_memberships(event_id, MembershipChange::Cards { cards: cards.to_vec() }).await?;
             }
             Ok(())
         })
@@ -97,7 +101,7 @@ impl CustomerAdmin {
     /// Changes older cards as a part of an import, if it has added any, so that an undo restores their dates.
     pub fn redate_cards<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         import: Option<u128>,
         cards: &'a [CardChange],
     ) -> BoxFuture<'a, Answer<()>> {
@@ -106,11 +110,10 @@ impl CustomerAdmin {
             let Some(import) = import.filter(|_| is_recorded) else {
                 return self.change_cards(event_id, cards).await;
             };
-            // An empty list is recorded too, which tells the import from those of earlier releases.
+            // An empty list is recorded too, which distinguishes the import from those of earlier releases.
             for start in (0..cards.len().max(1)).step_by(CARDS_PER_COMMAND) {
                 let cards = Vec::from_iter(cards[start..].iter().take(CARDS_PER_COMMAND).copied());
-                let change = MembershipChange::ImportedDates { import, cards };
-                self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
+                self.change_memberships(event_id, MembershipChange::ImportedDates { import, cards }).await?;
             }
             Ok(())
         })
@@ -137,7 +140,7 @@ impl CustomerAdmin {
     }
 
     /// Returns the newest cards first. A page ends with a whole order.
-    async fn matching_members(&self, event_id: u64, query: MemberQuery, max: usize) -> Answer<MemberList> {
+    async fn matching_members(&self, event_id: SaleId, query: MemberQuery, max: usize) -> Answer<MemberList> {
         let replica = self.node.fresh_replica(event_id).await?;
         let count = self.node.read(&replica, |sale, _| sale.membership_plan().map_or(0, |_| sale.orders_placed()));
         let mut end = count.await?.min(query.page.unwrap_or(u32::MAX));
@@ -173,7 +176,7 @@ impl CustomerAdmin {
     }
 
     pub fn member_card(&self, plan: SaleId, card: &Card) -> Result<MemberCard, Problem> {
-        describe(plan.0, &self.node.event_entry(plan.0)?.name, card, &self.node.decryptor(plan.0))
+        describe(plan, &self.node.event_entry(plan)?.name, card, &self.node.decryptor(plan))
     }
 
     /// Returns the cards among the orders of a customer that the caller may see.
@@ -193,10 +196,6 @@ impl CustomerAdmin {
     }
 }
 
-fn not_a_plan() -> Problem {
-    Problem::bad_request(message!("members.no_plan"))
-}
-
 /// Returns an order's imported member number, and its cards.
 fn cards_in(sale: &Sale, index: u32, now_ms: u64) -> Option<(String, Vec<Card>)> {
     let id = sale.nth_order(index)?;
@@ -206,7 +205,7 @@ fn cards_in(sale: &Sale, index: u32, now_ms: u64) -> Option<(String, Vec<Card>)>
     Some((number.unwrap_or_default(), cards.collect()))
 }
 
-fn describe(event_id: u64, plan: &str, card: &Card, decryptor: &Decryptor) -> Result<MemberCard, Problem> {
+fn describe(event_id: SaleId, plan: &str, card: &Card, decryptor: &Decryptor) -> Result<MemberCard, Problem> {
     let contact = decryptor.decrypt(card.contact.as_ref()).map_err(Problem::rejected)?;
     let holder = decryptor.decrypt(card.holder.as_ref()).map_err(Problem::rejected)?.name;
     Ok(MemberCard {

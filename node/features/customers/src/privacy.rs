@@ -1,7 +1,6 @@
-//! Encrypts and decrypts personal data for staff, sets an event's retention terms, and finds, exports and erases the
-//! data of one person.
+//! Sets an event's retention terms, and finds, exports and erases the personal data of one person.
 //!
-//! Each sale stores personal data in its *vault*, as encrypted [`Envelope`]s. A *subject* is the person whom data is
+//! Each sale stores personal data in its *vault*, as encrypted envelopes. A *subject* is the person whom data is
 //! about. After an erasure, every node *scrubs* the data from its log and snapshot files; [`Indexes`] holds the log
 //! index up to which each group must do so, and serves as the erasure's receipt.
 
@@ -21,7 +20,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SubjectQuery;
 use onsale_api::responses::{self, Erased, Erasure, PersonalEntries, PersonalEntry, Privacy};
 use onsale_api::text::{id_text, time_text};
-use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::customers::consents::Reach;
 use onsale_domain::orders::vault::Purpose;
@@ -61,9 +60,8 @@ impl CustomerAdmin {
         self.privacy(event_id).await
     }
 
-    async fn privacy(&self, event_id: u64) -> Answer<Privacy> {
-        let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms;
-        let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
+    async fn privacy(&self, event_id: SaleId) -> Answer<Privacy> {
+        let starts_at_ms = self.starts_at_ms(event_id)?;
         let report = self.node.query(event_id, move |sale, _| {
             let (vault, since_ms) = (sale.vault(), sale.retention(starts_at_ms).latest_ms);
             let purposes = Purpose::ALL.map(|purpose| responses::PurposeTerm {
@@ -132,13 +130,13 @@ impl CustomerAdmin {
     }
 
     /// Finds these contacts, given by event and entry number, and the entries that they own.
-    pub(crate) async fn find_contacts(&self, caller: &Caller, contacts: &[(u64, u32)]) -> Answer<Findings> {
+    pub(crate) async fn find_contacts(&self, caller: &Caller, contacts: &[(SaleId, u32)]) -> Answer<Findings> {
         let search = self.personal_search(|it| caller.can_access(it), None);
         Ok(search.of_contacts(contacts).await.map_err(problem)?)
     }
 
     /// Reads the contacts of an order's purchase in the events of its organiser. It works on any node.
-    pub fn purchase_contacts(&self, event_id: u64, order: OrderId) -> BoxFuture<'_, Answer<Purchase>> {
+    pub fn purchase_contacts(&self, event_id: SaleId, order: OrderId) -> BoxFuture<'_, Answer<Purchase>> {
         Box::pin(async move {
             let event = self.node.event_entry(event_id)?;
             let search = self.personal_search(|it| it == event.organiser, None);
@@ -222,9 +220,9 @@ impl CustomerAdmin {
     }
 
     /// Runs each command on its event. Returns each event's ID with the log index of its command.
-    async fn run_commands(&self, commands: Vec<(u64, Service)>) -> Answer<Vec<(u64, u64)>> {
+    async fn run_commands(&self, commands: Vec<(SaleId, Service)>) -> Answer<Vec<(SaleId, u64)>> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
-            let applied = self.node.run_service(event_id, IdempotencyKey(0), service).await?;
+            let applied = self.node.run_service(event_id, IdempotencyKey::NONE, service).await?;
             Ok((event_id, applied.log_index))
         });
         results.buffer_unordered(CONCURRENT_EVENTS).try_collect().await
@@ -250,7 +248,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
     let mut entries = Vec::from_iter(entries);
     for (organiser, records) in &findings.marketing {
         entries.extend(records.consents.iter().map(|it| PersonalEntry {
-            event_id: it.consent.source.event.0,
+            event_id: it.consent.source.event,
             partner_id: it.consent.source.partner.0,
             statement: it.wording().into(),
             given_at: time_text(it.consent.source.at_ms),
@@ -270,7 +268,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
 fn marketing_entry(texts: Vec<(String, String)>) -> PersonalEntry {
     PersonalEntry {
         entry: String::new(),
-        event_id: 0,
+        event_id: SaleId(0),
         partner_id: 0,
         purpose: "marketing".into(),
         statement: String::new(),

@@ -60,14 +60,14 @@ impl CustomerAdmin {
             return Err(Problem::new(Reason::Forbidden, "names: needs the permission personal:read").into());
         }
         // The secret belongs to no event or request (hence the zeros), so all nodes compute the same pseudonyms.
-        let secret = self.node.seed(0, IdempotencyKey(0)).await?.0;
+        let secret = self.node.seed(SaleId(0), IdempotencyKey::NONE).await?.0;
         let (mut buyers, mut sources) = (ReturningBuyers::new(secret), HashMap::new());
         let mut header = self.node.report_header("returning-buyers", None);
         let (client, mut refreshed) = (Customers::of(&**self.node.router()), BTreeSet::new());
-        let mut behind = BTreeSet::new();
+        let mut lagging = BTreeSet::new();
         for entry in self.node.events_visible_to(caller) {
             let (event, organiser) = (SaleId(entry.sale_id), &entry.organiser);
-            let Some((replica, facts)) = self.node.local_event_facts(event.0).await? else {
+            let Some((replica, facts)) = self.node.local_event_facts(event).await? else {
                 header.events_elsewhere += 1;
                 continue;
             };
@@ -82,17 +82,15 @@ impl CustomerAdmin {
                     && !numbers.is_empty()
                 {
                     if refreshed.insert(organiser.clone()) && client.refresh(organiser).await.is_err() {
-                        behind.insert(organiser.clone());
+                        lagging.insert(organiser.clone());
                     }
-                    // Like the other reports, this one needs no leader. It counts an event that lacks customers as missing.
-                    let (is_behind, count) = (behind.contains(organiser), BTreeSet::from_iter(&numbers).len());
-                    let freshness = if is_behind { Freshness::Any } else { Freshness::Latest };
+                    // The report needs no leader. If a lagging organiser lacks customers, the event counts as missing.
+                    let (is_lagging, count) = (lagging.contains(organiser), BTreeSet::from_iter(&numbers).len());
+                    let freshness = if is_lagging { Freshness::Any } else { Freshness::Latest };
                     let (organisers, query) = (self.node.organiser_client(), GetCustomerIds { event, numbers });
-                    ids = organisers
-                        .query(organiser, &query, freshness)
-                        .await
-                        .map_err(onsale_admin::organisers::unavailable)?;
-                    if is_behind && ids.len() < count {
+                    let found = organisers.query(organiser, &query, freshness).await;
+                    ids = found.map_err(onsale_admin::organisers::unavailable)?;
+                    if is_lagging && ids.len() < count {
                         header.events_elsewhere += 1;
                         break;
                     }
@@ -139,16 +137,12 @@ impl CustomerAdmin {
             }
         }
         for (event, mut wanted) in by_event {
-            self.node.audit_read(event.0, DisclosureKind::List).await?;
-            let (client, organiser) = (self.customer_client()?, self.node.event_entry(event.0)?.organiser);
+            self.node.audit_read(event, DisclosureKind::List).await?;
+            let (client, organiser) = (self.customer_client()?, self.node.event_entry(event)?.organiser);
             let numbers = Vec::from_iter(wanted.keys().copied());
             for page in numbers.chunks(PAGE_SIZE as usize) {
-                let read = client.read(
-                    &organiser,
-                    event,
-                    Selection::Numbers { numbers: page.to_vec() },
-                    self.customer_viewer(caller),
-                );
+                let selection = Selection::Numbers { numbers: page.to_vec() };
+                let read = client.read(&organiser, event, selection, self.customer_viewer(caller));
                 for found in read.await.map_err(unavailable)? {
                     if let Some((index, customer)) = wanted.remove(&found.contact.number) {
                         let person = found.person;

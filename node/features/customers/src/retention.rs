@@ -24,7 +24,7 @@ use crate::CustomerAdmin;
 
 /// The most commands for one event in one round. The next round continues the work.
 const COMMANDS_MAX: usize = 200;
-/// A search for expired data can read all of an event's orders, so it waits one more round for each this many.
+/// A search for expired data can read all of an event's orders, so it skips a round per this many orders.
 const ORDERS_PER_ROUND: u64 = 20_000;
 
 /// What a round may have to do for an event.
@@ -34,7 +34,6 @@ struct Work {
 }
 
 impl CustomerAdmin {
-    /// Runs the retention loop forever.
     pub fn run_retention(self: Arc<Self>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let interval = Duration::from_secs(self.node.parts.settings.retention_every_s.into());
@@ -45,7 +44,7 @@ impl CustomerAdmin {
                     let _retried = self.expire_records(organiser).await;
                 }
                 for sale in self.node.router().sales.all() {
-                    let event_id = sale.id().0;
+                    let event_id = sale.id();
                     let cluster = &self.node.parts.cluster;
                     if cluster.leader(sale.group()) != Some(cluster.node_id()) {
                         continue;
@@ -60,17 +59,20 @@ impl CustomerAdmin {
                     }
                     if let Err(Refusal::Problem(problem)) = self.erase_due_data(event_id, work).await {
                         let reason = problem.detail.as_str();
-                        tracing::warn!(event_id, why = reason, "expired personal data could not be erased yet");
+                        tracing::warn!(
+                            event_id = event_id.0,
+                            why = reason,
+                            "expired personal data could not be erased yet"
+                        );
                     }
                 }
             }
         })
     }
 
-    /// Most sales have no work, and are woken only for this.
+    /// Checks cheaply whether an event has work, which most have not.
     async fn retention_work(&self, replica: &SaleHandle, round: u64) -> Answer<Work> {
-        let entry = self.node.event_entry(replica.id().0)?;
-        let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
+        let starts_at_ms = self.starts_at_ms(replica.id())?;
         let erases_texts = self.erases_texts();
         let read = move |sale: &Sale, now_ms| Work {
             has_expired: round.is_multiple_of(1 + u64::from(sale.orders_placed()) / ORDERS_PER_ROUND)
@@ -93,9 +95,9 @@ impl CustomerAdmin {
         target = "onsale::task",
         name = "erase_expired_data",
         skip_all,
-        fields(onsale.event_id = event_id.cast_signed())
+        fields(onsale.event_id = event_id.0.cast_signed())
     )]
-    async fn erase_due_data(&self, event_id: u64, work: Work) -> Answer<()> {
+    async fn erase_due_data(&self, event_id: SaleId, work: Work) -> Answer<()> {
         // Erasure cannot be undone, so it waits for a confirmed clock.
         if !self.node.parts.components.wall.is_confirmed() {
             return Ok(());
@@ -106,10 +108,9 @@ impl CustomerAdmin {
         self.drop_checkouts(event_id).await
     }
 
-    async fn expire(&self, event_id: u64) -> Answer<()> {
+    async fn expire(&self, event_id: SaleId) -> Answer<()> {
         for _ in 0..COMMANDS_MAX {
-            let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms;
-            let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
+            let starts_at_ms = self.starts_at_ms(event_id)?;
             let replica = self.node.leading_replica(event_id)?;
             let now_ms = self.node.confirmed_ms();
             // Use the earlier of the two times, because a wrong clock may have left the sale's time in the future.
@@ -126,10 +127,14 @@ impl CustomerAdmin {
                 let filed = customers.invoices.file_from(&replica, Default::default()).await;
                 filed.map_err(|error| Problem::new(Reason::NoLeader, error.to_string()))?;
             }
-            self.node.run_service(event_id, IdempotencyKey(0), Service::ExpireEnvelopes { starts_at_ms }).await?;
+            self.node.run_service(event_id, IdempotencyKey::NONE, Service::ExpireEnvelopes { starts_at_ms }).await?;
         }
-        let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+        let starts_at_ms = self.starts_at_ms(event_id)?;
         self.expire_texts(&self.node.leading_replica(event_id)?, starts_at_ms).await
+    }
+
+    pub(crate) fn starts_at_ms(&self, event_id: SaleId) -> Answer<u64> {
+        Ok(self.node.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0))
     }
 
     fn erases_texts(&self) -> bool {
@@ -151,7 +156,7 @@ impl CustomerAdmin {
             if !is_due.map_err(|failure| self.node.read_failed(failure))? {
                 break;
             }
-            self.node.run_for_actor(replica.id().0, IdempotencyKey(0), Service::ExpireTexts { starts_at_ms }).await?;
+            self.node.run_for_actor(replica.id(), IdempotencyKey::NONE, Service::ExpireTexts { starts_at_ms }).await?;
         }
         Ok(())
     }
@@ -159,45 +164,46 @@ impl CustomerAdmin {
     /// Deletes the invoices, payers' texts and notes whose retention has ended, if this node leads their organiser.
     async fn expire_records(&self, organiser: &SaleEntry) -> Answer<()> {
         let cluster = &self.node.parts.cluster;
+        let actor_id = SaleId(organiser.sale_id);
         let may_erase = cluster.leader(organiser.group) == Some(cluster.node_id())
             && self.node.parts.components.wall.is_confirmed();
-        let Some(replica) = self.node.router().assigned_actor(SaleId(organiser.sale_id)).filter(|_| may_erase) else {
+        let Some(replica) = self.node.router().assigned_actor(actor_id).filter(|_| may_erase) else {
             return Ok(());
         };
         let now_ms = self.node.confirmed_ms();
-        let numbers = self.node.read(&replica, move |host, _| host.expired_booking_texts(now_ms)).await?;
+        let numbers = self.node.read(&replica, move |actor, _| actor.expired_booking_texts(now_ms)).await?;
         if !numbers.is_empty() {
             let erase = Service::EraseEnvelopes { numbers };
-            self.node.run_for_actor(organiser.sale_id, IdempotencyKey(0), erase).await?;
+            self.node.run_for_actor(actor_id, IdempotencyKey::NONE, erase).await?;
         }
         // A day later, the year has ended in every time zone.
         let year = Zone::default().civil(self.node.confirmed_ms() as i64 - 86_400_000).year();
+        // A day is a number of the form YYYYMMDD.
         let before_day = (year as u32).saturating_sub(KEEP_YEARS) * 10_000;
         for _ in 0..COMMANDS_MAX {
-            let first_day = self.node.read(&replica, |host, _| host.organiser()?.invoices.first_day());
+            let first_day = self.node.read(&replica, |actor, _| actor.organiser()?.invoices.first_day());
             if first_day.await?.is_none_or(|day| day >= before_day) {
                 break;
             }
-            self.node
-                .run_for_actor(organiser.sale_id, IdempotencyKey(0), Service::ExpireInvoices { before_day })
-                .await?;
+            let expire = Service::ExpireInvoices { before_day };
+            self.node.run_for_actor(actor_id, IdempotencyKey::NONE, expire).await?;
         }
         self.expire_texts(&replica, 0).await
     }
 
     /// Erases the contact details that buyers entered for orders that they never paid.
-    async fn drop_checkouts(&self, event_id: u64) -> Answer<()> {
+    async fn drop_checkouts(&self, event_id: SaleId) -> Answer<()> {
         let mut next = Some(OrderId(0));
         while let Some(from) = next {
             let replica = self.node.leading_replica(event_id)?;
             let read = move |sale: &Sale, now_ms| sale.abandoned_checkouts(from, now_ms);
             // An event with checkouts is not archived.
             let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some((Vec::new(), None))).await;
-            let (orders, rest) = found.map_err(|failure| self.node.read_failed(failure))?;
+            let (orders, after) = found.map_err(|failure| self.node.read_failed(failure))?;
             if !orders.is_empty() {
-                self.node.run_service(event_id, IdempotencyKey(0), Service::DropCheckouts { orders }).await?;
+                self.node.run_service(event_id, IdempotencyKey::NONE, Service::DropCheckouts { orders }).await?;
             }
-            next = rest;
+            next = after;
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ impl CustomerAdmin {
             organisers.entry(name).or_default();
         }
         organisers.retain(|name, events| {
-            events.retain(|event| query.event.is_none_or(|it| it == event.0));
+            events.retain(|event| query.event.is_none_or(|it| it == *event));
             caller.can_access(name)
                 && query.organiser.as_ref().is_none_or(|it| it == name)
                 && (query.event.is_none() || !events.is_empty())
@@ -102,7 +102,8 @@ impl CustomerAdmin {
     ) -> Answer<Matches> {
         let client = self.customer_client()?;
         let mut is_complete = client.refresh(organiser).await.is_ok();
-        let mut lookup = Lookup::Newest { from, count: PAGE_SIZE as u32 + 1 };
+        let count = PAGE_SIZE as u32 + 1;
+        let mut lookup = Lookup::Newest { from, count };
         if query.tag.is_some() || query.subscribed {
             let mut tags = BTreeMap::new();
             if let Some(name) = &query.tag {
@@ -113,16 +114,10 @@ impl CustomerAdmin {
             }
             let (mut segments, read) = client.segments(organiser, &tags, None, query.page.is_some()).await;
             is_complete &= read.is_ok();
-            lookup = Lookup::Filtered {
-                from,
-                count: PAGE_SIZE as u32 + 1,
-                segment: segments.pop(),
-                only_subscribed: query.subscribed,
-            };
+            lookup = Lookup::Filtered { from, count, segment: segments.pop(), only_subscribed: query.subscribed };
         }
-        let mut exact = BTreeSet::new();
         if let Some(selection) = selection {
-            let mut events = events;
+            let (mut events, mut exact) = (events, BTreeSet::new());
             if let Selection::Words { text } = selection {
                 exact = client.exact_keys(organiser, text);
                 if onsale_units::email::address(text).is_some() {

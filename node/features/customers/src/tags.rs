@@ -108,21 +108,21 @@ impl CustomerAdmin {
     /// Makes the rules follow an event's renamed products. `renames` has their new names by the folded old ones.
     pub fn rename_tagged_products<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         renames: &'a BTreeMap<String, String>,
     ) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
             let organiser = self.node.event_entry(event_id)?.organiser;
-            let series = self.node.map().series_of(event_id);
+            let series = self.node.map().series_of(event_id.0);
             let mut outcome = Ok(());
             for (id, old) in self.node.query_organiser(&organiser, &ListTags).await? {
-                let rules = renamed_rules(&old.rules, SaleId(event_id), series, renames);
+                let rules = renamed_rules(&old.rules, event_id, series, renames);
                 if rules.len() > RULES_MAX {
                     outcome = Err(Problem::bad_request(message!("tag.rules", RULES_MAX)).into());
                 } else if rules != old.rules {
-                    // The dates of a series may share the request's key.
-                    let key = IdempotencyKey(key.0 ^ (u128::from(event_id as u32) << 32) ^ u128::from(id));
+                    // Each event and tag needs its own key, because the events of a series may share the request's.
+                    let key = IdempotencyKey(key.0 ^ (u128::from(event_id.0 as u32) << 32) ^ u128::from(id));
                     let tag = Tag { rules, ..Tag::clone(&old) };
                     let change = Box::new(TagChange::Save { id: Some(id), tag });
                     self.node.run_for_organiser(&organiser, key, Service::ChangeTags { change }).await?;
@@ -171,10 +171,8 @@ impl CustomerAdmin {
         change: TagChange,
         conflict: Problem,
     ) -> Answer<Applied> {
-        let command = Service::ChangeTags { change: Box::new(change) };
-        let result = self.node.run_for_organiser(organiser, key, command).await;
         let is = |problem: &Problem, rejection: Rejection| problem.reason == Problem::rejected(rejection).reason;
-        match result {
+        match self.node.run_for_organiser(organiser, key, Service::ChangeTags { change: Box::new(change) }).await {
             Err(Refusal::Problem(it)) if is(&it, CHANGED) => Err(conflict.into()),
             Err(Refusal::Problem(it)) if is(&it, Rejection::TooMuchToKeep { max: TAGS_MAX as u32 }) => {
                 Err(too_many().into())
@@ -208,8 +206,7 @@ impl CustomerAdmin {
             by_staff: loaded.marketing.tags.contains(&tag.name),
             by_rule: contacts.iter().any(|&(event, number)| segment.has_buyer(event, number)),
         });
-        let own = Vec::from_iter(all.filter(|it| it.by_staff || it.by_rule));
-        Ok((own, read.is_ok()))
+        Ok((all.filter(|it| it.by_staff || it.by_rule).collect(), read.is_ok()))
     }
 }
 
@@ -228,12 +225,12 @@ fn parse_rule(rule: &TagRule) -> Result<Rule, Problem> {
     let (product, ticket_type) = (rule.product.trim().to_owned(), rule.ticket_type.trim().to_owned());
     validate_text("product", &product)?;
     validate_text("ticket_type", &ticket_type)?;
-    Ok(Rule { event: rule.event_id.map(SaleId), series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
+    Ok(Rule { event: rule.event_id, series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
 }
 
 fn rule_view(rule: &Rule) -> TagRule {
     TagRule {
-        event_id: rule.event.map(|it| it.0),
+        event_id: rule.event,
         series_id: rule.series,
         product: rule.ticket.product.clone(),
         ticket_type: rule.ticket.ticket_type.clone(),
@@ -252,9 +249,9 @@ fn renamed_rules(old: &[Rule], event: SaleId, series: Option<u64>, renames: &BTr
             new.ticket.product.clone_from(name);
         }
         let kept = rule.event.is_none().then(|| rule.clone());
-        for it in kept.into_iter().chain([new]) {
-            if !rules.contains(&it) {
-                rules.push(it);
+        for rule in kept.into_iter().chain([new]) {
+            if !rules.contains(&rule) {
+                rules.push(rule);
             }
         }
     }

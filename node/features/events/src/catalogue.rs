@@ -10,6 +10,7 @@ use onsale_api::operations::events::lifecycle::GetPlan;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::responses::{CataloguePage, PlanFile};
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Phase;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
@@ -53,10 +54,10 @@ impl EventAdmin {
         })
     }
 
-    pub fn read_listing(&self, event_id: u64) -> Answer<Listing> {
+    pub fn read_listing(&self, event_id: SaleId) -> Answer<Listing> {
         let zone = self.node.zone_of(&self.node.event_entry(event_id)?);
         let map = self.node.map();
-        let stored = map.listings.get(&event_id);
+        let stored = map.listings.get(&event_id.0);
         let mut listing = stored.map(|stored| Listing::from(catalogue::listing(&stored.0))).unwrap_or_default();
         listing.draft_access = self.node.draft_access(event_id);
         listing.draft = Some(listing.draft_access.is_some());
@@ -71,10 +72,10 @@ impl EventAdmin {
             self.node.require_level(onsale_map::level::SAFE_DEFAULTS)?;
         }
         if listing.draft.is_none() {
-            // The event stays as it is, so a recent publication must be seen.
+            // The request keeps the current draft status, so this node must know the latest one.
             self.await_latest_map().await?;
         }
-        let (organiser, current) = (self.node.event_entry(event_id)?.organiser, self.node.draft_access(event_id));
+        let (organiser, current) = (self.organiser_of(event_id)?, self.node.draft_access(event_id));
         let mut put = requests::listing(event_id, listing, current)?;
         // A request that was written before the opening must not hide a running sale.
         if current.is_none() && DraftAccess::of(&put) == Some(DraftAccess::UntilOpening) {
@@ -89,21 +90,22 @@ impl EventAdmin {
     }
 
     pub(crate) async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
-        let entry = self.node.event_entry(put.sale_id)?;
+        let event_id = SaleId(put.sale_id);
+        let entry = self.node.event_entry(event_id)?;
         if put.is_draft && !self.node.has_safe_defaults() {
             DraftAccess::set(&mut put, Some(DraftAccess::AnyLink));
         }
         self.check_pictures(&put, &entry.organiser)?;
         // `read_listing` fills in the event's effective time zone. If the client just sends that back, it has not
         // chosen one. Then keep the listing's stored zone, unless that is UTC or the event's details have their own.
-        if put.zone.is_empty() || put.zone == self.node.zone(put.sale_id).name() {
-            let listed = Some(self.node.listed_zone(put.sale_id));
+        if put.zone.is_empty() || put.zone == self.node.zone(event_id).name() {
+            let listed = Some(self.node.listed_zone(event_id));
             put.zone = listed.filter(|zone| zone != "UTC" && entry.details.zone.is_empty()).unwrap_or_default();
         } else {
-            Box::pin(self.fix_closed_periods(entry.sale_id)).await?;
+            Box::pin(self.fix_closed_periods(event_id)).await?;
         }
         self.node.change_map(Change::PutListing(put)).await?;
-        self.read_listing(entry.sale_id)
+        self.read_listing(event_id)
     }
 
     pub(crate) fn check_pictures(&self, put: &PutListing, organiser: &str) -> Result<(), Problem> {
@@ -123,7 +125,7 @@ impl EventAdmin {
     }
 
     /// Returns the event's seating plan, and the focal point of its first seated section as the stage's position.
-    pub(crate) async fn read_plan(&self, event_id: u64) -> Answer<PlanFile> {
+    pub(crate) async fn read_plan(&self, event_id: SaleId) -> Answer<PlanFile> {
         let replica = self.node.replica(event_id)?;
         let stage = self.node.read(&replica, |sale, _| {
             let mut sections = sale.venue().sections.iter();

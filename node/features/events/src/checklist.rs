@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use onsale_api::call::Answer;
 use onsale_api::checklist::Checklist;
+use onsale_core::ids::SaleId;
 use onsale_engine::notifier::Notifications as _;
 use onsale_engine::profile::Profile;
 
@@ -15,7 +16,7 @@ const PREVIEW_LIFETIME_MS: u64 = 7 * 86_400_000;
 const PRIVATE_LINK_LIFETIME_MS: u64 = 366 * 86_400_000;
 
 impl EventAdmin {
-    pub fn checklist(&self, event_id: u64) -> BoxFuture<'_, Answer<Checklist>> {
+    pub fn checklist(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Checklist>> {
         Box::pin(async move {
             let read = self.node.query(event_id, |sale, _| {
                 // The outbox keeps one delivery position for each notification destination.
@@ -38,8 +39,7 @@ impl EventAdmin {
                 ..Checklist::default()
             };
             checklist.warnings = self.entry_warnings(event_id).await?;
-            let qr_iban = onsale_money::bank_transfers::qr_iban_problem(&policy);
-            checklist.warnings.extend(qr_iban);
+            checklist.warnings.extend(onsale_money::bank_transfers::qr_iban_problem(&policy));
             checklist.preview_url = self.preview_url(event_id).await;
             // A list without a single price counts as no list.
             let prices = prices.filter(|(_, it)| it.list.prices.iter().flatten().any(Option::is_some));
@@ -48,11 +48,13 @@ impl EventAdmin {
                 let map = self.node.seat_names(&self.node.replica(event_id)?).await?;
                 checklist.currency = Some(list.currency.clone());
                 checklist.is_free = list.prices.iter().flatten().flatten().all(|it| *it == 0);
-                let bands = map.categories.iter().zip(&list.prices);
+                let categories = map.categories.iter().zip(&list.prices);
                 let in_use = onsale_api::price_list::categories_in_use(&map);
-                let unpriced = bands
-                    .filter(|(band, prices)| in_use.contains(band.name.as_str()) && prices.iter().all(Option::is_none));
-                checklist.unpriced_bands = unpriced.map(|(band, _)| band.name.clone()).collect();
+                for (category, prices) in categories {
+                    if in_use.contains(category.name.as_str()) && prices.iter().all(Option::is_none) {
+                        checklist.unpriced_bands.push(category.name.clone());
+                    }
+                }
             }
             checklist.payment_providers = self.live_providers(event_id, checklist.currency.as_deref());
             if policy.bank_transfer.is_some() {
@@ -63,8 +65,8 @@ impl EventAdmin {
     }
 
     /// Names the event's payment providers that take real money and accept the currency.
-    fn live_providers(&self, event_id: u64, currency: Option<&str>) -> Vec<String> {
-        let mut providers = self.node.providers().of_event(onsale_core::ids::SaleId(event_id));
+    fn live_providers(&self, event_id: SaleId, currency: Option<&str>) -> Vec<String> {
+        let mut providers = self.node.providers().of_event(event_id);
         providers.retain(|provider| {
             provider
                 .live_account()
@@ -73,13 +75,13 @@ impl EventAdmin {
         Vec::from_iter(providers.iter().map(|it| it.name.as_str().to_owned()))
     }
 
-    async fn preview_url(&self, event_id: u64) -> Option<String> {
+    async fn preview_url(&self, event_id: SaleId) -> Option<String> {
         let is_draft = self.node.performance(event_id).ok()?.listing?.is_draft;
         let shop = self.node.shop_links.get().filter(|_| is_draft)?;
         Some(format!("{}{}", shop.url, self.preview_path(event_id).await?))
     }
 
-    pub fn preview_path(&self, event_id: u64) -> BoxFuture<'_, Option<String>> {
+    pub fn preview_path(&self, event_id: SaleId) -> BoxFuture<'_, Option<String>> {
         Box::pin(async move {
             let shop = self.node.shop_links.get()?;
             let secret = match &shop.secret {

@@ -104,7 +104,7 @@ impl EventAdmin {
             sales
                 .create(
                     replica.as_ref(),
-                    SaleId(sale_id),
+                    sale_id,
                     blueprint.layout,
                     &blueprint.venue,
                     &event.rules,
@@ -114,7 +114,7 @@ impl EventAdmin {
                 .map_err(|failure| self.node.create_failed(failure, group))?;
         }
         // An earlier attempt may have created the sale from different input. The seed is a hash of that input.
-        let handle = sales.get(SaleId(sale_id)).ok_or_else(no_leader)?;
+        let handle = sales.get(sale_id).ok_or_else(no_leader)?;
         let exported = handle.export().await.map_err(|failure| self.node.read_failed(failure))?;
         if exported.state.hash_seed != blueprint.hash_seed {
             let difference = "with a different seating plan or different rules";
@@ -143,15 +143,14 @@ impl EventAdmin {
         Ok(())
     }
 
-    /// Runs the last steps, after which the event can go on sale.
-    async fn finish_creation(&self, sale_id: u64, key: IdempotencyKey, blocked: &[SeatRef]) -> Answer<()> {
+    async fn finish_creation(&self, sale_id: SaleId, key: IdempotencyKey, blocked: &[SeatRef]) -> Answer<()> {
         for (part, seats) in blocked.chunks(RECORD_SEATS_MAX).enumerate() {
             let block = Command::BlockSeats { seats };
             self.node.command(sale_id, part_key(key, part), block).await?;
         }
         self.sync_schedule(sale_id).await?;
         self.messages.start_default_email(sale_id).await?;
-        let opened = Change::SetSaleState(SetSaleState { sale_id, state: log::SaleState::Opened.into() });
+        let opened = Change::SetSaleState(SetSaleState { sale_id: sale_id.0, state: log::SaleState::Opened.into() });
         match self.node.parts.cluster.change_map(opened).await {
             // `BadSaleState` means that this is a retry, and the event has since been closed.
             Ok(_) | Err(MapFailure::Rejected(MapRejection::BadSaleState)) => Ok(()),
@@ -161,7 +160,7 @@ impl EventAdmin {
 
     /// Refuses an event whose creation is unfinished, because seats that should be blocked may still be available.
     /// Waits briefly in case this node's map is behind.
-    pub(crate) async fn require_created(&self, event_id: u64) -> Result<(), Problem> {
+    pub(crate) async fn require_created(&self, event_id: SaleId) -> Result<(), Problem> {
         let mut version = self.node.parts.cluster.map_version();
         let finished = async {
             while self.node.event_entry(event_id)?.state == SaleState::Reserved {
@@ -191,12 +190,7 @@ impl EventAdmin {
                     Ok(check_unfrozen(summary.frozen.as_ref())?)
                 }
                 ProposalOutcome::NotLeader { .. } => Err(self.node.redirect_to_leader(handle.group())),
-                ProposalOutcome::DiskFull => Err(Problem::new(
-                    Reason::DiskFull,
-                    "the disk of the group's leader is full, so no changes were made. Free some \
-                     disk space and try again",
-                )
-                .into()),
+                ProposalOutcome::DiskFull => Err(leader_disk_full().into()),
                 ProposalOutcome::TooLarge { .. } => {
                     Err(internal("internal error: the unfreeze command is too large").into())
                 }
@@ -214,16 +208,15 @@ impl EventAdmin {
             // The request may have been cancelled.
             let _ = sender.send(Blueprint::build(&event));
         };
-        self.node.parts.components.lanes.run("plan", Box::pin(task));
-        let failure = |_| internal("the seating plan could not be read");
-        receiver.await.map_err(failure)?
+        self.node.parts.components.workers.run("plan", Box::pin(task));
+        receiver.await.map_err(|_| internal("the seating plan could not be read"))?
     }
 
     /// Returns the sale's entry in the cluster map, and creates it if necessary.
-    async fn reserve(&self, sale_id: u64, event: &NewEvent) -> Answer<SaleEntry> {
+    async fn reserve(&self, sale_id: SaleId, event: &NewEvent) -> Answer<SaleEntry> {
         let cluster = &self.node.parts.cluster;
         // Release the map at once: holding it across a change would force a copy.
-        let existing = cluster.map().sales.get(&sale_id).cloned();
+        let existing = cluster.map().sales.get(&sale_id.0).cloned();
         let entry = match existing {
             Some(existing) => existing,
             None => {
@@ -273,7 +266,7 @@ pub(crate) fn check_organiser(caller: &Caller, organiser: &str) -> Result<(), Pr
     if caller.can_access(organiser) {
         return Ok(());
     }
-    let own = caller.organiser.as_deref().unwrap_or_default();
+    let own = caller.tenant();
     Err(Problem::new(Reason::Forbidden, format!("organiser: this key is limited to the events of {own:?}")))
 }
 
@@ -299,9 +292,9 @@ async fn choose_group(groups: &[GroupId], has_leader: impl Fn(GroupId) -> bool) 
     }
 }
 
-pub(crate) fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry {
+pub(crate) fn entry(sale_id: SaleId, group: GroupId, event: &NewEvent) -> SaleEntry {
     SaleEntry {
-        sale_id,
+        sale_id: sale_id.0,
         group,
         name: event.name.clone(),
         venue: event.venue.clone(),
@@ -321,7 +314,12 @@ fn check_unfrozen(frozen: Option<&FreezeState>) -> Result<(), Problem> {
     Err(Problem::new(Reason::SaleFrozen, reason).with("frozen", freeze_reason(state)))
 }
 
-fn key_reused(sale_id: u64, difference: &str) -> Problem {
+pub(crate) fn leader_disk_full() -> Problem {
+    let reason = "the disk of the group's leader is full, so no changes were made. Free some disk space and try again";
+    Problem::new(Reason::DiskFull, reason)
+}
+
+fn key_reused(sale_id: SaleId, difference: &str) -> Problem {
     let reason = format!(
         "this Idempotency-Key was already used to create an event {difference}. Use a new \
      key only if you want a second event"
@@ -331,9 +329,9 @@ fn key_reused(sale_id: u64, difference: &str) -> Problem {
 
 /// Derives an event's ID from its idempotency key: 41 bits of the timestamp and 11 random bits. The ID is below 2^53,
 /// so a JSON number holds it exactly.
-pub(crate) fn sale_id(key: IdempotencyKey) -> u64 {
+pub(crate) fn sale_id(key: IdempotencyKey) -> SaleId {
     let random = (key.0 ^ (key.0 >> 11) ^ (key.0 >> 22) ^ (key.0 >> 33)) as u64;
-    ((key.made_at_ms() & ((1 << 41) - 1)) << 11) | (random & 0x7ff)
+    SaleId(((key.made_at_ms() & ((1 << 41) - 1)) << 11) | (random & 0x7ff))
 }
 
 /// Derives a distinct key, with the same timestamp, for each further command of a creation.
@@ -367,8 +365,8 @@ mod tests {
     fn event_id_derives_from_the_key_and_fits_a_json_number() {
         let key = IdempotencyKey(0x0198_b0a0_7c00_7abc_8def_0123_4567_89ab);
         let id = sale_id(key);
-        assert!(id < 1 << 53);
-        assert_eq!(id >> 11, key.made_at_ms());
+        assert!(id.0 < 1 << 53);
+        assert_eq!(id.0 >> 11, key.made_at_ms());
         assert_eq!(id, sale_id(key));
         assert_ne!(id, sale_id(part_key(key, 0)));
         assert_eq!(part_key(key, 3).made_at_ms(), key.made_at_ms());

@@ -16,6 +16,7 @@ use onsale_map::SaleEntry;
 use tokio::time::{Instant, sleep};
 
 use crate::EventAdmin;
+use crate::create::leader_disk_full;
 use crate::moves::still_moving;
 
 const DELIVERY_WAIT: Duration = Duration::from_secs(3);
@@ -32,7 +33,8 @@ impl EventAdmin {
         if change.details.time_zone.is_none() {
             entry.details.zone.clear();
         }
-        let (event_id, had_organiser) = (entry.sale_id, !self.node.event_entry(entry.sale_id)?.organiser.is_empty());
+        let event_id = SaleId(entry.sale_id);
+        let had_organiser = !self.node.event_entry(event_id)?.organiser.is_empty();
         let describe = self.node.change_map(Change::DescribeSale(entry.to_describe_change()));
         let choice = change.takes_over_orders.then_some("the new organiser pays the refunds of earlier orders");
         self.node.choose_unsafely(&entry.organiser, choice.as_slice(), describe).await?;
@@ -42,7 +44,7 @@ impl EventAdmin {
             && self.node.has_safe_defaults()
             && self.node.query(event_id, |sale, _| sale.orders_placed() == 0).await.unwrap_or(false)
         {
-            self.restrict_new_event(event_id, true).await?;
+            self.set_invited_only(event_id, true).await?;
         }
         Ok(())
     }
@@ -51,7 +53,7 @@ impl EventAdmin {
     async fn delete_event(&self, _: &Call, DeleteEvent { event_id }: DeleteEvent) -> Answer<()> {
         let (cluster, sales) = (&self.node.parts.cluster, &self.node.router().sales);
         let entry = self.node.event_entry(event_id)?;
-        let assignment = cluster.map().assignment(event_id);
+        let assignment = cluster.map().assignment(event_id.0);
         let assignment = assignment.ok_or_else(|| Problem::unknown_event(event_id))?;
         let group = assignment.group;
         if assignment.moving.is_some() {
@@ -60,9 +62,8 @@ impl EventAdmin {
         if cluster.leader(group) != Some(cluster.node_id()) {
             return Err(self.node.redirect_to_leader(group));
         }
-        let sale = SaleId(event_id);
-        if let Some(handle) = self.node.router().assigned_replica(sale) {
-            // A change just before may have left a message, which would make the sale refuse.
+        if let Some(handle) = self.node.router().assigned_replica(event_id) {
+            // A sale with an undelivered message refuses to be deleted, so wait briefly for the delivery.
             let deadline = Instant::now() + DELIVERY_WAIT;
             while Instant::now() < deadline
                 && let Ok(false) = handle.read(|sale| sale.protocol().is_idle()).await
@@ -76,39 +77,34 @@ impl EventAdmin {
                 sale.has_financial_records() || was_moved && has_postings
             });
             if let Ok(true) = has_records.await {
-                return Err(self.explain_refusal(event_id).await?.into());
+                return Err(self.why_undeletable(event_id).await?.into());
             }
             match sales.delete(&handle).await {
                 // The sale decides when it applies the entry. If it still exists afterwards, it has refused.
-                ProposalOutcome::Committed { .. } if sales.get(sale).is_none() => {}
-                ProposalOutcome::Committed { .. } => return Err(self.explain_refusal(event_id).await?.into()),
+                ProposalOutcome::Committed { .. } if sales.get(event_id).is_none() => {}
+                ProposalOutcome::Committed { .. } => return Err(self.why_undeletable(event_id).await?.into()),
                 ProposalOutcome::NotLeader { .. } => return Err(self.node.redirect_to_leader(group)),
-                ProposalOutcome::DiskFull => {
-                    let reason = "the disk of the group's leader is full, so no changes were made. Free \
-                         some disk space and try again";
-                    return Err(Problem::new(Reason::DiskFull, reason).into());
-                }
+                ProposalOutcome::DiskFull => return Err(leader_disk_full().into()),
                 ProposalOutcome::TooLarge { .. } | ProposalOutcome::Unknown => {
                     return Err(Problem::unknown_outcome().into());
                 }
             }
         }
         // Any copy that remains in the group belongs to an unfinished move.
-        if sales.has_copy(group, sale).await {
+        if sales.has_copy(group, event_id).await {
             return Err(still_moving(event_id).into());
         }
-        let remove = Change::RemoveSale(RemoveSale { sale_id: event_id, moves: assignment.moves });
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let is_in_series = self.node.map().series_of(event_id).is_some();
+        let remove = Change::RemoveSale(RemoveSale { sale_id: event_id.0, moves: assignment.moves });
+        let organiser = self.organiser_of(event_id)?;
+        let is_in_series = self.node.map().series_of(event_id.0).is_some();
         self.node.change_map(remove).await?;
         if is_in_series {
-            self.leave_series(&organiser, sale).await;
+            self.leave_series(&organiser, event_id).await;
         }
         Ok(())
     }
 
-    /// Explains why an event cannot be deleted.
-    async fn explain_refusal(&self, event_id: u64) -> Answer<Problem> {
+    async fn why_undeletable(&self, event_id: SaleId) -> Answer<Problem> {
         let responses::EventSummary { phase, holds, orders, frozen, .. } = self.summary(event_id).await?;
         let is_busy = |sale: &onsale_domain::Sale, _| !sale.protocol().is_idle();
         let reason = if frozen.is_some() {

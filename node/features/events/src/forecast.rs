@@ -26,9 +26,9 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    fn forecast_state(&self, event_id: u64) -> Answer<State> {
+    fn forecast_state(&self, event_id: SaleId) -> Answer<State> {
         self.node.leading_replica(event_id)?;
-        let state = self.node.parts.forecasts.state(SaleId(event_id));
+        let state = self.node.parts.forecasts.state(event_id);
         state.ok_or_else(|| {
             let reason = "this node has just become the sale's leader and has no statistics for it \
                  yet. Try again shortly";
@@ -62,7 +62,7 @@ impl EventAdmin {
         };
         let categories = suggestions.iter().map(suggestion).collect();
         let proposal = Proposal { id: call.key.0, made_at_ms: self.node.now_ms(), why: reason, suggestions };
-        self.proposals.put(SaleId(event_id), proposal);
+        self.proposals.put(event_id, proposal);
         Ok(responses::PriceProposal {
             event_id,
             proposal_id: Some(id_text(call.key.0)),
@@ -77,25 +77,24 @@ impl EventAdmin {
         call: &Call,
         DecidePrices { event_id, body }: DecidePrices,
     ) -> Answer<responses::PriceDecision> {
-        let (proposal, approve) = body.into_decision()?;
+        let (proposal, approve) = (body.parse_id()?, body.approve);
         self.node.leading_replica(event_id)?;
-        let pending = self.proposals.decide(SaleId(event_id), proposal, self.node.now_ms());
+        let pending = self.proposals.decide(event_id, proposal, self.node.now_ms());
         let pending = pending.map_err(|error| Problem::new(Reason::Conflict, error.to_string()))?;
-        let result = if approve {
-            self.change_prices(&call.caller, event_id, call.key, &pending.suggestions).await
-        } else {
-            Ok(None)
-        };
-        let version = result.inspect_err(|_| {
-            // No price has changed, so the proposal can be decided again.
-            self.proposals.put(SaleId(event_id), pending.clone());
-        })?;
+        let mut version = None;
+        if approve {
+            let changed = self.change_prices(&call.caller, event_id, call.key, &pending.suggestions).await;
+            // After an error no price has changed, so the proposal can be decided again.
+            version = changed.inspect_err(|_| {
+                self.proposals.put(event_id, pending.clone());
+            })?;
+        }
         let key_id = call.caller.key_id.clone();
         let prices: Vec<(&str, i64, i64)> = (pending.suggestions.iter())
             .map(|it| (it.category.name.as_str(), it.category.price, it.proposed))
             .collect();
         tracing::info!(
-            event_id,
+            event_id = event_id.0,
             operator = key_id,
             proposal = id_text(proposal),
             approved = approve,
@@ -122,7 +121,7 @@ impl EventAdmin {
     async fn change_prices(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         suggestions: &[Suggestion],
     ) -> Answer<Option<u32>> {
@@ -154,15 +153,14 @@ impl EventAdmin {
         self.node.replica(event_id)?;
         let index = self.box_office.index()?;
         let pseudonym_key = random().map_err(internal)?;
-        let sale = SaleId(event_id);
         let (organiser, events) = (call.caller.tenant(), self.box_office.visible_event_ids(&call.caller));
-        let found = self.recommendations.of(organiser, events, sale, usize::MAX, index, &pseudonym_key);
+        let found = self.recommendations.of(organiser, events, event_id, usize::MAX, index, &pseudonym_key);
         let found = found.await.map_err(onsale_box_office::search::query_problem)?;
         let map = self.node.map();
         let visible = found.recommendations.iter().filter_map(|item| {
             let event = map.sales.get(&item.event.0)?;
             call.caller.can_access(&event.organiser).then(|| responses::Recommended {
-                event_id: item.event.0,
+                event_id: item.event,
                 name: event.name.clone(),
                 starts_at: self.node.view(event).starts_at_local,
                 likeness: item.likeness,
@@ -189,7 +187,7 @@ fn suggestion(item: &Suggestion) -> responses::PriceSuggestion {
 
 /// Converts a forecast that was made `age_s` ago to its API form. `outlook` is the model's prediction, if it has one,
 /// and a `Band` is a low, a likely and a high estimate.
-fn forecast(event_id: u64, state: &State) -> responses::Forecast {
+fn forecast(event_id: SaleId, state: &State) -> responses::Forecast {
     let State { size, phase, now, outlook, age_s, closes_in_s, sold_by_close } = state;
     let remaining_s = |seconds: f64| (seconds - age_s).max(0.0).round() as u64;
     // More seats may have been sold since the forecast was made.

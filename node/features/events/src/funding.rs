@@ -11,6 +11,7 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::price_list;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_core::orders::PriceList;
 use onsale_core::price::{Kind, Limits, List, Rule, TicketType};
 use onsale_domain::event::policy::Policy;
@@ -26,7 +27,7 @@ pub(crate) struct Funding {
 
 impl EventAdmin {
     /// Returns the agreement that binds the caller, or `None` for an operator.
-    pub(crate) async fn funding(&self, caller: &Caller, event_id: u64) -> Answer<Option<Funding>> {
+    pub(crate) async fn funding(&self, caller: &Caller, event_id: SaleId) -> Answer<Option<Funding>> {
         if caller.role.may(Right::KeepBooks) {
             return Ok(None);
         }
@@ -38,7 +39,7 @@ impl EventAdmin {
     }
 
     /// Takes the event's lock for a change to the promo codes of a rule or ticket type.
-    pub(crate) async fn lock_codes(&self, caller: &Caller, event_id: u64, id: &str) -> Answer<OwnedMutexGuard<()>> {
+    pub(crate) async fn lock_codes(&self, caller: &Caller, event_id: SaleId, id: &str) -> Answer<OwnedMutexGuard<()>> {
         let guard = self.node.event_locks.lock(event_id).await;
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_codes(id)?;
@@ -47,7 +48,7 @@ impl EventAdmin {
     }
 
     /// Refuses to move an event's start into the days or hours (the *slot*) to which a funded rule is limited.
-    pub(crate) async fn check_funded_start(&self, caller: &Caller, event_id: u64, starts_at_ms: i64) -> Answer<()> {
+    pub(crate) async fn check_funded_start(&self, caller: &Caller, event_id: SaleId, starts_at_ms: i64) -> Answer<()> {
         let funding = self.funding(caller, event_id).await?;
         let Some(Funding { policy, prices: Some(prices) }) = funding.filter(|funding| funding.rules().next().is_some())
         else {
@@ -150,7 +151,6 @@ fn changed_terms(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<&'static str> {
     if !new.equals(old) {
         Some("change it")
     } else if old.rule.misses_slot && !new.rule.misses_slot {
-        // The slot is the days or hours in which the event must start for the rule to apply.
         Some("bring the event's start into its slot")
     } else if old.list.currency != new.list.currency {
         Some("change the currency")
@@ -211,7 +211,6 @@ fn indirect_increase(old: RuleRef<'_>, new: RuleRef<'_>) -> Option<String> {
     })
 }
 
-/// A price rule, with the list that contains it.
 #[derive(Clone, Copy)]
 struct RuleRef<'a> {
     list: &'a List,

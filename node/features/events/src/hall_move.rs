@@ -1,4 +1,5 @@
-//! Moves an event to another hall. One revision retires the old sections, reseats everybody and announces the venue.
+//! Moves an event to another hall. One plan revision retires the old sections, reseats the buyers and
+//! announces the venue. A *party* is an order or a hold, whose tickets are reseated together.
 
 mod matching;
 
@@ -10,6 +11,7 @@ use onsale_api::hall_move::{HallMove, MoveObstacle, ProposedParty, ProposedTicke
 use onsale_api::operations::events::hall_move::MoveToHall;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::Purpose;
 use onsale_domain::Sale;
@@ -128,7 +130,7 @@ impl EventAdmin {
         Ok(self.node.parse(event_id, describe).await?)
     }
 
-    async fn completed_move(&self, event_id: u64, plan_version: u32) -> Answer<HallMove> {
+    async fn completed_move(&self, event_id: SaleId, plan_version: u32) -> Answer<HallMove> {
         self.flush_schedule(event_id).await?;
         let last = self.node.event_entry(event_id)?.details.last_move.unwrap_or_default();
         let refund_until = self.node.zone(event_id).local(last.refund_until_ms as i64).to_string();

@@ -12,6 +12,7 @@ use onsale_api::operations::events::halls::{
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Layout;
 use onsale_api::text::id_text;
+use onsale_core::ids::SaleId;
 use onsale_domain::administration::halls;
 use onsale_domain::command::Service;
 use onsale_engine::organisers::Freshness;
@@ -46,11 +47,11 @@ impl EventAdmin {
 
     async fn get_hall_layout(&self, call: &Call, GetHallLayout { hall_id, query }: GetHallLayout) -> Answer<Layout> {
         let positions_only = query.wants_positions_only()?;
-        let read = move |hall: &PutHall| Ok(crate::layout::view(0, plan_of(hall)?.seat_map, positions_only));
+        let read =
+            move |hall: &PutHall| Ok(crate::layout::view(SaleId::default(), plan_of(hall)?.seat_map, positions_only));
         self.read_hall(&id_text(hall_id.0), &call.caller, read).await
     }
 
-    /// Lists the halls of one organiser, or all that the caller may see.
     async fn list_halls(&self, call: &Call, ListHalls { query }: ListHalls) -> Answer<HallList> {
         let only = organiser(query.organiser, &call.caller)?;
         let owners = self.node.record_owners(only.as_deref());
@@ -113,9 +114,8 @@ impl EventAdmin {
     }
 
     async fn convert_plan(&self, call: &Call, ConvertPlan { query, file }: ConvertPlan) -> Answer<ConvertedPlan> {
-        let owner = call.caller.organiser.as_deref().unwrap_or_default();
         let convert = move || ConvertedPlan::of(file.into(), query.name, query.wheelchair_marks.as_deref());
-        Ok(self.node.parse_for(owner, convert).await??)
+        Ok(self.node.parse_for(call.caller.tenant(), convert).await??)
     }
 
     /// Looks up a hall. Another organiser's hall is reported as not found.

@@ -1,4 +1,4 @@
-//! Imports spreadsheets into an event and the other dates of its series or season. `onsale_imports` does the work.
+//! Imports spreadsheets into an event and the others of its series or season. `onsale_imports` checks the rows.
 
 mod undo;
 
@@ -32,6 +32,7 @@ use tokio::time::sleep;
 use crate::EventAdmin;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const DELIVERY_POLLS: u32 = 250;
 const DAY_MS: i64 = 86_400_000;
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
@@ -65,7 +66,7 @@ impl EventAdmin {
         call: &Call,
         ConvertSeatList { query, file: bytes }: ConvertSeatList,
     ) -> Answer<ImportReport> {
-        let organiser = call.caller.organiser.as_deref().unwrap_or_default();
+        let organiser = call.caller.tenant();
         let mappings = self.node.mappings(organiser, query.mapping.as_deref()).await?;
         let read = move || onsale_imports::seat_list(&bytes, query, &mappings);
         Ok(self.node.parse_for(organiser, read).await??)
@@ -75,7 +76,7 @@ impl EventAdmin {
     async fn import(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: Option<IdempotencyKey>,
         query: ImportQuery,
         bytes: Bytes,
@@ -84,7 +85,7 @@ impl EventAdmin {
         self.node.query(event_id, |sale, _| sale.check_no_import()).await?.map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.node.zone(event_id));
         let (kind, as_gift_cards, now_ms) = (query.kind, query.gift_cards, self.node.now_ms());
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let organiser = self.organiser_of(event_id)?;
         let mappings = Arc::new(self.node.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || File::read(&bytes, query, &shared, event_id, performances, &zone, now_ms);
@@ -111,7 +112,6 @@ impl EventAdmin {
         let without_secret = Vec::from_iter(without_secret);
         let check = move || onsale_imports::check(file, events, seller);
         let (mut report, changes) = self.node.parse(event_id, check).await??;
-        // A dry run only reports. A real import is refused if the report has errors.
         if let Some(key) = key {
             report.must_be_clean()?;
             self.save_import_mapping(&organiser, &mappings, &report).await?;
@@ -142,7 +142,7 @@ impl EventAdmin {
         let performance = Performance { event_id, name: self.node.event_entry(event_id)?.name, starts_at: None };
         let event = self.copy_for_import(performance, &seller).await?;
         let (is_preview, zone, now_ms) = (query.preview, self.node.zone(event_id), self.node.now_ms());
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let organiser = self.organiser_of(event_id)?;
         let mappings = Arc::new(self.node.mappings(&organiser, query.mapping.as_deref()).await?);
         let shared = Arc::clone(&mappings);
         let read = move || {
@@ -184,14 +184,15 @@ impl EventAdmin {
     }
 
     /// Marks the codes that are gift cards, or vouchers of another event in which they can be spent.
-    async fn find_issued_vouchers(&self, event_id: u64, mut file: File, as_cards: bool) -> Answer<File> {
+    async fn find_issued_vouchers(&self, event_id: SaleId, mut file: File, as_cards: bool) -> Answer<File> {
         let (own, related) = (self.node.event_entry(event_id)?, self.related_performances(event_id)?);
         for other in self.other_events_since(&own, 0) {
-            let is_related = related.iter().any(|it| it.event_id == other.sale_id);
+            let other_id = SaleId(other.sale_id);
+            let is_related = related.iter().any(|it| it.event_id == other_id);
             if !is_related && has_ended(&other, self.node.now_ms()) {
                 continue;
             }
-            let keys: Vec<u128> = self.ask_other_event(other.sale_id, NodeCall::Vouchers).await?;
+            let keys: Vec<u128> = self.query_other_event(other_id, NodeCall::Vouchers).await?;
             if !keys.is_empty() {
                 let other = self.import_performance(&other);
                 let check = move || onsale_imports::refuse_voucher_keys(file, &other, keys);
@@ -200,18 +201,17 @@ impl EventAdmin {
         }
         let cards = self.money.find_gift_cards(event_id, file.card_keys()).await?;
         let issued = cards.into_iter().flatten().filter(|it| it.issued > 0).map(|it| it.key);
-        file.set_gift_cards(as_cards.then(|| SaleId::of_organiser(&own.organiser, 0)), issued.collect());
+        file.set_gift_cards(as_cards.then(|| SaleId::of_organiser(&own.organiser)), issued.collect());
         Ok(file)
     }
 
-    async fn ask_other_event<T: Stored>(&self, event_id: u64, call: NodeCall) -> Result<T, Problem> {
+    async fn query_other_event<T: Stored>(&self, event_id: SaleId, call: NodeCall) -> Result<T, Problem> {
         let client = self.customers.customer_client()?;
         let unavailable =
             |_| Problem::new(Reason::NoLeader, onsale_units::message!("import.unavailable")).with("event_id", event_id);
-        client.ask_event(SaleId(event_id), call).await.map_err(unavailable)
+        client.ask_event(event_id, call).await.map_err(unavailable)
     }
 
-    /// Returns the other events with the same organiser and mode that had not ended at a time.
     fn other_events_since(&self, own: &SaleEntry, since_ms: u64) -> Vec<SaleEntry> {
         let map = self.node.map();
         let others = map.sales.values().filter(|it| {
@@ -224,8 +224,8 @@ impl EventAdmin {
     }
 
     /// Waits briefly until the event's messages have arrived, so that the organiser knows its gift cards.
-    async fn await_delivery(&self, event_id: u64) {
-        for _ in 0..250 {
+    async fn await_delivery(&self, event_id: SaleId) {
+        for _ in 0..DELIVERY_POLLS {
             let is_waiting = self.node.query(event_id, |sale, _| !sale.protocol().outgoing.is_empty());
             if !matches!(is_waiting.await, Ok(true)) {
                 return;
@@ -237,7 +237,7 @@ impl EventAdmin {
     async fn import_code_file(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: Option<IdempotencyKey>,
         file: File,
     ) -> Answer<ImportReport> {
@@ -257,12 +257,11 @@ impl EventAdmin {
         Ok(report)
     }
 
-    /// Returns an event and the others of its series or season that have the same organiser and mode.
-    fn related_performances(&self, event_id: u64) -> Result<Vec<Performance>, Problem> {
+    fn related_performances(&self, event_id: SaleId) -> Result<Vec<Performance>, Problem> {
         let (own, map) = (self.node.event_entry(event_id)?, self.node.map());
-        let (series, season) = (map.series_of(event_id), &own.details.season);
+        let (series, season) = (map.series_of(event_id.0), &own.details.season);
         let related = map.sales.values().filter(|other| {
-            let is_related = other.sale_id == event_id
+            let is_related = other.sale_id == own.sale_id
                 || series.is_some() && map.series_of(other.sale_id) == series
                 || !season.is_empty() && other.details.season == *season;
             is_related && (&other.organiser, other.test_mode) == (&own.organiser, own.test_mode)
@@ -271,10 +270,11 @@ impl EventAdmin {
     }
 
     fn import_performance(&self, entry: &SaleEntry) -> Performance {
+        let event_id = SaleId(entry.sale_id);
         Performance {
-            event_id: entry.sale_id,
+            event_id,
             name: entry.name.clone(),
-            starts_at: (entry.starts_at_ms != 0).then(|| self.node.zone(entry.sale_id).civil(entry.starts_at_ms)),
+            starts_at: (entry.starts_at_ms != 0).then(|| self.node.zone(event_id).civil(entry.starts_at_ms)),
         }
     }
 
@@ -310,18 +310,14 @@ impl EventAdmin {
         let mut event_ids = Vec::new();
         for (event_id, begin) in changes.begin_commands(id) {
             // Only this step carries the caller's name, so each event gets one audit record.
-            if let Err(refusal) = self.node.run_service(event_id, IdempotencyKey(0), begin).await {
-                let events = OtherEvents::through(&access);
-                changes.withdraw(&events, id).await;
+            if let Err(refusal) = self.node.run_service(event_id, IdempotencyKey::NONE, begin).await {
+                changes.withdraw(&OtherEvents::through(&access), id).await;
                 return Err(refusal);
             }
             event_ids.push(event_id);
         }
         // A separate task continues even if the request times out.
-        let committing = tokio::spawn(async move {
-            let events = OtherEvents::through(&access);
-            changes.submit(&events, id).await
-        });
+        let committing = tokio::spawn(async move { changes.submit(&OtherEvents::through(&access), id).await });
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
         let mut is_committed = None;

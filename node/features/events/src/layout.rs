@@ -2,10 +2,11 @@
 
 use onsale_api::responses::{Category, Layout, PlanShape, Row, Seat, Section};
 use onsale_api::revision::EventLayout;
-use onsale_proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
+use onsale_core::ids::SaleId;
+use onsale_proto::channel::v1::{Row as ProtoRow, Seat as ProtoSeat, SeatMap, Section as ProtoSection, Shape};
 
-/// Adds what revisions have changed to `view`.
-pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLayout {
+/// Returns the layout with its plan version and its retired sections and seats.
+pub fn event_view(event_id: SaleId, map: SeatMap, positions_only: bool) -> EventLayout {
     let sections = (0..).zip(&map.sections).filter(|(_, it)| it.retired);
     EventLayout {
         plan_version: map.version,
@@ -16,7 +17,7 @@ pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLay
 }
 
 /// With `positions_only`, each seat is reduced to three numbers: x and y in tenths, and its category.
-pub(crate) fn view(event_id: u64, map: SeatMap, positions_only: bool) -> Layout {
+pub(crate) fn view(event_id: SaleId, map: SeatMap, positions_only: bool) -> Layout {
     let SeatMap { name, categories, sections, width, height, stage, shapes, .. } = map;
     Layout {
         event_id,
@@ -49,26 +50,12 @@ fn section_view(section: ProtoSection, positions_only: bool) -> Section {
             .collect();
         return view;
     }
-    view.rows = rows
-        .into_iter()
-        .map(|row| Row {
-            label: row.label,
-            seats: row
-                .seats
-                .into_iter()
-                .map(|seat| Seat {
-                    guid: seat.guid,
-                    number: seat.number,
-                    x: seat.x,
-                    y: seat.y,
-                    category: seat.category,
-                    accessible: seat.accessible,
-                    companion: seat.companion,
-                    restricted_view: seat.restricted_view,
-                    aisle_after: seat.aisle_after,
-                })
-                .collect(),
-        })
-        .collect();
+    let row_view = |row: ProtoRow| Row { label: row.label, seats: row.seats.into_iter().map(seat_view).collect() };
+    view.rows = rows.into_iter().map(row_view).collect();
     view
+}
+
+fn seat_view(seat: ProtoSeat) -> Seat {
+    let ProtoSeat { guid, number, x, y, category, accessible, companion, restricted_view, aisle_after, .. } = seat;
+    Seat { guid, number, x, y, category, accessible, companion, restricted_view, aisle_after }
 }

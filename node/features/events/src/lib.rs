@@ -1,4 +1,4 @@
-//! Setting up and running events: halls, dates, prices, policies and waiting rooms.
+//! Setting up and running events: halls, series, prices, policies and waiting rooms.
 
 mod catalogue;
 mod checklist;
@@ -28,7 +28,7 @@ mod rehearsal;
 mod reschedule;
 mod revision;
 pub mod schedule;
-mod seats;
+pub mod seats;
 mod section_status;
 mod sellers;
 mod series;
@@ -46,8 +46,10 @@ use std::sync::Arc;
 use onsale_admin::LocalNode;
 use onsale_admin::routes::Routes;
 use onsale_api::call::Answer;
+use onsale_api::problem::Problem;
 use onsale_auth::shares::TenantSemaphore;
 use onsale_box_office::BoxOfficeAdmin;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_customers::CustomerAdmin;
 use onsale_engine::catalogue::Catalogue;
 use onsale_engine::forecast::price::Proposals;
@@ -56,6 +58,13 @@ use onsale_messages::MessageAdmin;
 use onsale_money::MoneyAdmin;
 use onsale_team::TeamAdmin;
 use tokio::sync::{OwnedMutexGuard, Semaphore};
+
+// With these numbers, `commands::step` derives an idempotency key for each command of a request.
+const PRICES_STEP: u8 = 0x10;
+const POLICY_STEP: u8 = 0x20;
+const RULES_STEP: u8 = 0x30;
+const END_TIME_STEP: u8 = 0x40;
+const DEFAULTS_STEP: u8 = 0x50;
 
 pub struct EventAdmin {
     node: Arc<LocalNode>,
@@ -101,11 +110,20 @@ impl EventAdmin {
         }
     }
 
+    fn organiser_of(&self, event_id: SaleId) -> Result<String, Problem> {
+        Ok(self.node.event_entry(event_id)?.organiser)
+    }
+
     /// Takes an event's lock, or redirects to its leader.
-    async fn lock_at_leader(&self, event_id: u64) -> Answer<OwnedMutexGuard<()>> {
+    async fn lock_at_leader(&self, event_id: SaleId) -> Answer<OwnedMutexGuard<()>> {
         self.node.leading_replica(event_id)?;
         Ok(self.node.event_locks.lock(event_id).await)
     }
+}
+
+/// Builds an idempotency key. As in a UUIDv7, its top 48 bits are the time.
+pub fn timed_key(at_ms: u64, nonce: u64) -> IdempotencyKey {
+    IdempotencyKey(u128::from(at_ms) << 80 | u128::from(nonce))
 }
 
 pub fn routes(routes: &mut Routes<'_, EventAdmin>) {

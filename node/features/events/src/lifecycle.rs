@@ -6,7 +6,7 @@ use onsale_api::call::Answer;
 use onsale_api::operations::events::lifecycle::{CloseSale, OpenSale, PauseSale, ReopenSale, ResumeSale, SetNote};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
 
@@ -43,7 +43,6 @@ impl EventAdmin {
         self.node.command(event_id, call.key, Command::SetNote { note: &note }).await
     }
 
-    /// Puts an event on sale, unless it is scheduled to open later.
     async fn open_sale(&self, call: &Call, OpenSale { event_id, query }: OpenSale) -> Answer<Applied> {
         let opens_ms = self.node.event_entry(event_id)?.details.sale_opens_at_ms;
         if opens_ms > self.node.confirmed_ms() as i64 {
@@ -62,9 +61,8 @@ impl EventAdmin {
             && self.node.query(event_id, |sale, _| sale.price_list().is_none()).await?
         {
             if !query.without_prices {
-                return Err(Problem::new(Reason::Conflict, onsale_units::message!("terms.unpriced_sale"))
-                    .permanent()
-                    .into());
+                let reason = onsale_units::message!("terms.unpriced_sale");
+                return Err(Problem::new(Reason::Conflict, reason).permanent().into());
             }
             choices.push("a sale without prices");
         }
@@ -75,21 +73,16 @@ impl EventAdmin {
     }
 
     /// Replaces the sale's rules, except for its test mode.
-    pub(crate) async fn set_rules(&self, event_id: u64, key: IdempotencyKey, rules: SaleRules) -> Answer<Applied> {
+    pub(crate) async fn set_rules(&self, event_id: SaleId, key: IdempotencyKey, rules: SaleRules) -> Answer<Applied> {
         let test_mode = self.node.event_entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
-        self.check_floors(event_id, &rules).await?;
-        self.node.command(event_id, key, Command::SetRules(Box::new(rules))).await
-    }
-
-    /// Checks that the channels' minimum quotas fit the venue. The sale checks this too, but its error has no numbers.
-    async fn check_floors(&self, event_id: u64, rules: &SaleRules) -> Answer<()> {
+        // The sale checks the channels' minimum quotas too, but its error has no numbers.
         let summary = self.node.replica(event_id)?.summary().await;
         let counts = summary.map_err(|failure| self.node.read_failed(failure))?.counts;
         let seats = [counts.free, counts.held, counts.sold, counts.blocked];
-        match minimum_quotas_problem(rules, seats.into_iter().map(u64::from).sum()) {
-            Some(problem) => Err(problem.into()),
-            None => Ok(()),
+        if let Some(problem) = minimum_quotas_problem(&rules, seats.into_iter().map(u64::from).sum()) {
+            return Err(problem.into());
         }
+        self.node.command(event_id, key, Command::SetRules(Box::new(rules))).await
     }
 }

@@ -1,4 +1,4 @@
-//! Turns an undated event into a membership plan.
+//! Turns an undated event into a membership plan, whose tickets are membership cards.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use onsale_api::call::Answer;
 use onsale_api::operations::events::members::SetMembershipPlan;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
-use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::IdempotencyKey;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::command::Service;
 use onsale_domain::promotions::memberships::MembershipChange;
@@ -24,8 +24,8 @@ impl EventAdmin {
         call: &Call,
         SetMembershipPlan { event_id, body: terms }: SetMembershipPlan,
     ) -> Answer<Applied> {
-        let kept = self.node.query(event_id, |sale, _| sale.membership_plan().map(|it| it.needs_place)).await?;
-        let default = kept.unwrap_or(self.node.has_safe_defaults() && onsale_api::defaults::CARD_NEEDS_PLACE);
+        let needed_place = self.node.query(event_id, |sale, _| sale.membership_plan().map(|it| it.needs_place)).await?;
+        let default = needed_place.unwrap_or(self.node.has_safe_defaults() && onsale_api::defaults::CARD_NEEDS_PLACE);
         let plan = Arc::new(terms.into_plan(&self.node.zone(event_id), self.node.now_ms(), default)?);
         if plan.needs_place {
             self.node.require_level(onsale_core::features::Feature::CardPlaces.level())?;
@@ -45,12 +45,12 @@ impl EventAdmin {
                 whose policy has an empty [returns] table. Create a new event for it";
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
         }
-        if kept.is_none() {
+        if needed_place.is_none() {
             self.forbid_card_transfers(&call.caller, event_id, call.key).await?;
         }
-        // The list comes first, because readers skip an event that is not a plan.
-        let (event, key) = (SaleId(event_id), IdempotencyKey(0));
-        self.node.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event }).await?;
+        // The organiser lists the event first, which is safe because readers skip one that is not a plan.
+        let key = IdempotencyKey::NONE;
+        self.node.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event: event_id }).await?;
         let change = MembershipChange::Plan { plan };
         let set = self.node.run_service(event_id, key, Service::ChangeMemberships { change });
         self.node.choose_unsafely(&entry.organiser, choice.as_slice(), set).await

@@ -37,19 +37,20 @@ impl EventAdmin {
 
     pub fn move_actor<'a>(&'a self, replica: &'a SaleHandle, to: GroupId) -> BoxFuture<'a, Answer<Moved>> {
         Box::pin(async move {
-            let (event_id, from) = (replica.id().0, replica.group());
+            let (event_id, from) = (replica.id(), replica.group());
             let unmoved =
                 Moved { event_id, from_group: from, to_group: to, pause_ms: None, copied_bytes: 0, paused_bytes: 0 };
             // A replica that proves its leadership owns the event, even if this node's map is stale.
             if from == to {
                 let proof = async { replica.read_barrier().await.and(replica.read(|_| ()).await) };
                 proof.await.map_err(|failure| self.node.read_failed(failure))?;
-                if self.is_being_copied(event_id) {
+                let moving = self.node.map().assignment(event_id.0).and_then(|it| it.moving);
+                if moving.is_some_and(|moving| moving.stage == MoveStage::Copying) {
                     return Err(still_moving(event_id).into());
                 }
                 return Ok(unmoved);
             }
-            match self.node.parts.mover.move_sale(SaleId(event_id), to).await {
+            match self.node.parts.mover.move_sale(event_id, to).await {
                 Ok(MoveStats { from, pause, copied_bytes, paused_bytes }) => Ok(Moved {
                     from_group: from,
                     pause_ms: pause.map(|pause| pause.as_millis() as u64),
@@ -62,7 +63,7 @@ impl EventAdmin {
         })
     }
 
-    pub fn move_failed(&self, event_id: u64, failure: MoveFailure) -> Refusal {
+    pub fn move_failed(&self, event_id: SaleId, failure: MoveFailure) -> Refusal {
         match failure {
             MoveFailure::UnknownSale => Problem::unknown_event(event_id).into(),
             MoveFailure::NotLeader(group) => self.node.redirect_to_leader(group),
@@ -72,15 +73,9 @@ impl EventAdmin {
             }
         }
     }
-
-    fn is_being_copied(&self, event_id: u64) -> bool {
-        let moving = self.node.map().assignment(event_id).and_then(|it| it.moving);
-        moving.is_some_and(|moving| moving.stage == MoveStage::Copying)
-    }
 }
 
-/// Returns the error for a request that has to wait until a move has finished.
-pub(crate) fn still_moving(event_id: u64) -> Problem {
+pub(crate) fn still_moving(event_id: SaleId) -> Problem {
     let reason = "the event is still being moved to another group. Try again in a few seconds";
     Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }

@@ -1,7 +1,7 @@
-//! Records an event's organiser and time zone before they change, so that past money keeps them.
+//! Records an event's organiser and time zone before they change, so that earlier accounts keep them.
 //!
-//! A move to another organiser fixes everything so far. A new time zone fixes only the closed periods, so that a wrong
-//! one can still be corrected.
+//! A new organiser applies only from now on. A new time zone applies to all but the closed periods, so that a
+//! wrong one can still be corrected.
 
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Refusal};
@@ -10,6 +10,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Period;
 use onsale_api::responses::Settlement;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::orders::till::counter_of;
@@ -43,19 +44,20 @@ fn has_refundable_order(sale: &Sale) -> bool {
 }
 
 /// Returns why a new organiser would have to pay the debts of the old one.
-fn obstacle(sale: &Sale, leaves_cash_behind: bool, takes_over_orders: bool) -> Option<&'static str> {
+fn obstacle(sale: &Sale, leaves_organiser: bool, takes_over_orders: bool) -> Option<&'static str> {
     let mut debtors =
         sale.debts().filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
-    let leaves_cash_behind = leaves_cash_behind && !sale.rules().test_mode;
     if sale.has_gift_cards() {
         Some("it has sold or accepted its organiser's gift cards. Create a new event instead")
-    } else if leaves_cash_behind && debtors.any(|it| counter_of(it).0 == 0) {
+    } else if !leaves_organiser || sale.rules().test_mode {
+        None
+    } else if debtors.any(|it| counter_of(it).0 == 0) {
         Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
-    } else if leaves_cash_behind && has_unpaid_invoice(sale) {
+    } else if has_unpaid_invoice(sale) {
         Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
-    } else if leaves_cash_behind && has_refundable_invoice(sale) {
+    } else if has_refundable_invoice(sale) {
         Some("its organiser has invoiced orders, and must also book their refunds. Create a new event instead")
-    } else if leaves_cash_behind && !takes_over_orders && has_refundable_order(sale) {
+    } else if !takes_over_orders && has_refundable_order(sale) {
         Some(
             "it has paid orders, whose refunds the new organiser would pay without having their revenue. Create a new \
              event, or if both agree, run `onsale ctl events change --organiser NAME --take-over-orders`",
@@ -66,9 +68,10 @@ fn obstacle(sale: &Sale, leaves_cash_behind: bool, takes_over_orders: bool) -> O
 }
 
 impl EventAdmin {
-    /// Adds the period that ends with a new description, if it changes the organiser or the time zone.
+    /// Appends the past period to `new`, if that has another organiser or time zone.
     pub(crate) async fn add_past_period(&self, new: &mut SaleEntry, takes_over_orders: bool) -> Answer<()> {
-        let old = self.node.event_entry(new.sale_id)?;
+        let event_id = SaleId(new.sale_id);
+        let old = self.node.event_entry(event_id)?;
         let is_move = old.organiser != new.organiser;
         if !is_move && self.has_same_zone(new) {
             return Ok(());
@@ -77,9 +80,9 @@ impl EventAdmin {
         let ends_now = is_move && !old.organiser.is_empty();
         let read = async {
             if ends_now {
-                self.money.record_holders(old.sale_id).await?;
+                self.money.record_holders(event_id).await?;
             }
-            let read = self.node.query(old.sale_id, move |sale, now_ms| {
+            let read = self.node.query(event_id, move |sale, now_ms| {
                 let until_ms = if ends_now && sale.revenue_len() > 0 {
                     now_ms.max(sale.now_ms()) + 1
                 } else {
@@ -104,7 +107,7 @@ impl EventAdmin {
     }
 
     /// Fixes the time zone of the closed periods. Call it before the zone changes other than through a description.
-    pub(crate) async fn fix_closed_periods(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn fix_closed_periods(&self, event_id: SaleId) -> Answer<()> {
         let until_ms = self.node.query(event_id, |sale, _| closed_until_ms(sale)).await?;
         let mut entry = self.node.event_entry(event_id)?;
         let Some(period) = self.node.past_period(&entry, until_ms) else { return Ok(()) };
@@ -113,7 +116,7 @@ impl EventAdmin {
     }
 
     pub(crate) fn has_same_zone(&self, new: &SaleEntry) -> bool {
-        self.node.zone_of(new).unwrap_or_default().name() == self.node.zone(new.sale_id).name()
+        self.node.zone_of(new).unwrap_or_default().name() == self.node.zone(SaleId(new.sale_id)).name()
     }
 
     /// Returns a settlement. For a former organiser, the accounts end at the move. Its payouts do not, because later
@@ -144,11 +147,8 @@ impl EventAdmin {
     }
 
     /// Works like `check_event_owner`, but also accepts a former organiser.
-    pub fn check_past_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
-        if self.node.event_entry(event_id)?.has_belonged_to(organiser) {
-            Ok(())
-        } else {
-            Err(Problem::unknown_event(event_id))
-        }
+    pub fn check_past_owner(&self, event_id: SaleId, organiser: &str) -> Result<(), Problem> {
+        let has_owned = self.node.event_entry(event_id)?.has_belonged_to(organiser);
+        if has_owned { Ok(()) } else { Err(Problem::unknown_event(event_id)) }
     }
 }

@@ -12,7 +12,7 @@ use onsale_api::operations::events::after_sale::{CancelEvent, GetPolicy, GetRetu
 use onsale_api::problem::Problem;
 use onsale_api::responses::{Applied, PolicyFile, Returns};
 use onsale_api::{policy_file, price_list, stored_policy, timestamp};
-use onsale_core::ids::{IdempotencyKey, PartnerId};
+use onsale_core::ids::{IdempotencyKey, PartnerId, SaleId};
 use onsale_core::price::List;
 use onsale_delivery::dispatcher::mail_servers::STORED_SERVER;
 use onsale_delivery::dispatcher::serves;
@@ -59,6 +59,10 @@ fn check_scopes(configured: &[DestinationConfig], before: &[String], after: &[St
     }
 }
 
+fn policy_and_options(sale: &Sale, _now_ms: u64) -> (Arc<Policy>, EventOptions) {
+    (Arc::clone(sale.policy()), sale.options().clone())
+}
+
 /// Returns a section whose sold tickets a new policy locks out, and the event's start.
 fn locked_out_section(sale: &Sale, new: &Policy, is_file: bool, now_ms: u64) -> Option<(u16, u64)> {
     let (starts_ms, ends_ms) = (sale.event_starts_ms()?, sale.event_ends_ms());
@@ -77,11 +81,11 @@ impl EventAdmin {
         self.returns(event_id).await
     }
 
-    pub(crate) async fn current_policy(&self, event_id: u64) -> Answer<Arc<Policy>> {
+    pub(crate) async fn current_policy(&self, event_id: SaleId) -> Answer<Arc<Policy>> {
         self.node.query(event_id, |sale, _| Arc::clone(sale.policy())).await
     }
 
-    /// Returns the policy's file, without its referral codes unless the caller may read them.
+    /// The referral codes are redacted unless the caller may read them.
     async fn get_policy(&self, call: &Call, GetPolicy { event_id }: GetPolicy) -> Answer<PolicyFile> {
         let policy = self.current_policy(event_id).await?;
         let mut source = stored_policy::convert_text(&policy.source);
@@ -91,15 +95,18 @@ impl EventAdmin {
         Ok(PolicyFile { source })
     }
 
-    /// Works like `set_policy` for a file that somebody wrote. Allowing exchanges must not end refunds by omission.
+    /// Works like `set_policy` for an uploaded file, which must not end refunds by omitting their tiers.
     async fn upload_policy(&self, call: &Call, SetPolicy { event_id, query, file }: SetPolicy) -> Answer<Applied> {
         let upload = file.clone();
         blocking(move || price_list::check_uploaded_policy(&upload)).await??;
         let text = price_list::policy_text(&file)?;
-        let lists = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
+        let has_returns_key = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
         let has_refunds =
             |sale: &Sale, _: u64| sale.policy().returns.as_ref().is_none_or(|it| !it.refund_tiers.is_empty());
-        if lists("exchange") && !lists("refund_tiers") && self.node.query(event_id, has_refunds).await? {
+        if has_returns_key("exchange")
+            && !has_returns_key("refund_tiers")
+            && self.node.query(event_id, has_refunds).await?
+        {
             let reason = "returns: has `exchange` but no `refund_tiers`, which would end all refunds. Add the tiers, or \
                  `refund_tiers = []` for none";
             return Err(Problem::bad_request(reason).into());
@@ -111,7 +118,7 @@ impl EventAdmin {
 
     /// Adds the terms of invited partners to a file that leaves them out. Refuses an empty file that would remove a
     /// policy, unless the caller `resets` it.
-    pub(crate) async fn complete_policy(&self, event_id: u64, text: String, resets: bool) -> Answer<String> {
+    pub(crate) async fn complete_policy(&self, event_id: SaleId, text: String, resets: bool) -> Answer<String> {
         let stored = self.current_policy(event_id).await?;
         let invited = Vec::from_iter(self.invited_partners(event_id)?.into_iter().map(|it| (it.id, it.name)));
         let complete = move || {
@@ -128,7 +135,7 @@ impl EventAdmin {
     pub(crate) async fn set_policy(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<Applied> {
@@ -141,7 +148,7 @@ impl EventAdmin {
     pub(crate) async fn put_policy(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         source: String,
     ) -> Answer<Applied> {
@@ -151,7 +158,7 @@ impl EventAdmin {
     async fn write_policy(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         source: String,
         origin: Origin,
@@ -165,9 +172,9 @@ impl EventAdmin {
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let (policy, options, warnings) = self.compile_policy(caller, &replica, &venue.map, list, source).await?;
         let lost_entry = self.check_sold_tickets(&replica, &venue.map, Arc::clone(&policy), origin).await?;
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let before = self.node.read(&replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
-        let mut choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
+        let organiser = self.organiser_of(event_id)?;
+        let (old_policy, old_options) = self.node.read(&replica, policy_and_options).await?;
+        let mut choices = self.unsafe_choices(&organiser, (&old_policy, &old_options), (&policy, &options));
         choices.extend(lost_entry);
         let command = Service::SetPolicyWithOptions { policy, options: Arc::new(options) };
         let set = self.node.run_service(event_id, key, command);
@@ -183,7 +190,7 @@ impl EventAdmin {
     }
 
     /// Refuses entry times that belong to another date, because they also apply to the tickets that were sold. Returns
-    /// the unsafe choice if the policy says that they are meant.
+    /// an unsafe choice for the audit log if the policy confirms the times.
     pub(crate) async fn check_sold_tickets(
         &self,
         replica: &SaleHandle,
@@ -211,10 +218,9 @@ impl EventAdmin {
         list: Option<&List>,
         source: String,
     ) -> Answer<(Arc<Policy>, EventOptions, Vec<Message>)> {
-        let event_id = replica.id().0;
+        let event_id = replica.id();
         let event = self.node.event_entry(event_id)?;
-        let (before, options) =
-            self.node.read(replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
+        let (before, options) = self.node.read(replica, policy_and_options).await?;
         let defaults = self.node.kept_defaults(&event.organiser, &before, &options);
         let names = PolicyContext { defaults, ..self.policy_names(&event, map, list, &before) };
         let starts = onsale_plan::slots::starts(map);
@@ -299,8 +305,7 @@ impl EventAdmin {
         self.returns(event_id).await
     }
 
-    /// Reports the returned tickets and the progress of a cancellation.
-    pub(crate) async fn returns(&self, event_id: u64) -> Answer<Returns> {
+    pub(crate) async fn returns(&self, event_id: SaleId) -> Answer<Returns> {
         let report = self.node.query(event_id, |sale, _| {
             let (status, answer_until) = match sale.after_sale_header().status {
                 EventStatus::AsPlanned => ("as planned", None),

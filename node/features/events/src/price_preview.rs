@@ -7,6 +7,7 @@ use onsale_api::operations::events::prices::{CheckEventPrices, CheckPrices, Expl
 use onsale_api::price_preview::{Question, Report};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, price_preview};
+use onsale_core::ids::SaleId;
 use onsale_prices::{PriceList, Quote, QuoteError};
 use onsale_units::Message;
 
@@ -65,11 +66,11 @@ impl EventAdmin {
         };
         let preview = self.node.parse(event_id, prepare).await?.map_err(invalid_question)?;
         let quote = self.node.read(&handle, move |sale, _| preview.quote(Some(sale))).await?;
-        Ok(quote.map_err(|error| Problem::bad_request(error.0))?)
+        Ok(quote.map_err(|QuoteError(detail)| Problem::bad_request(detail))?)
     }
 
     /// Warns of the rules in a list that give no discount in this event.
-    pub(crate) async fn unused_rule_warnings(&self, event_id: u64, source: String) -> Answer<Vec<Message>> {
+    pub(crate) async fn unused_rule_warnings(&self, event_id: SaleId, source: String) -> Answer<Vec<Message>> {
         let map = self.node.read_layout(event_id).await?.map;
         let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms;
         let check = move || {
@@ -88,7 +89,7 @@ impl EventAdmin {
     }
 }
 
-/// Parses the example order to price pair by pair, because `ticket` and `code` may be repeated.
+/// Parses the example order in a query string. It reads pairs, because `ticket` and `code` may be repeated.
 fn parse_question(pairs: Vec<(String, String)>) -> Result<Question, Problem> {
     let mut question = Question::default();
     for (name, value) in pairs {

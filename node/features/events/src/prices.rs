@@ -1,6 +1,7 @@
 //! Sets and reads an event's price lists, and reports its earnings.
 //!
-//! The sale stores both the organiser's file and the list that is compiled from it for the event.
+//! The sale stores both the organiser's file and the list that is compiled from it for the event. A *corrected* list
+//! uses the current price calculation, and any other that of an earlier release.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use onsale_api::price_list::KeptCodes;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{Applied, Earned, Prices};
 use onsale_api::{price_list, responses};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::orders::PriceList;
 use onsale_core::price::List;
 use onsale_core::rejection::Rejection;
@@ -38,15 +39,14 @@ impl EventAdmin {
         self.set_prices(&call.caller, event_id, call.key, &file).await
     }
 
-    pub(crate) async fn current_prices(&self, event_id: u64) -> Answer<Option<Arc<PriceList>>> {
+    pub(crate) async fn current_prices(&self, event_id: SaleId) -> Answer<Option<Arc<PriceList>>> {
         self.node.query(event_id, |sale, _| sale.price_list().map(|(_, prices)| prices)).await
     }
 
-    /// Sets the event's price list. This runs on the sale's leader.
     pub(crate) async fn set_prices(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         file: &[u8],
     ) -> Answer<Applied> {
@@ -59,14 +59,15 @@ impl EventAdmin {
     pub(crate) async fn put_prices(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         source: String,
     ) -> Answer<Applied> {
         reject_redacted(&source)?;
         self.flush_schedule(event_id).await?;
         let (text, start_ms) = (source.clone(), self.node.event_entry(event_id)?.starts_at_ms);
-        let list = self.compile_prices(event_id, start_ms, text, price_list::read, true).await?;
+        let is_corrected = true;
+        let list = self.compile_prices(event_id, start_ms, text, price_list::read, is_corrected).await?;
         self.check_list(caller, event_id, &list).await?;
         let mut notes = Vec::new();
         if list.code_targets().next().is_some() {
@@ -74,21 +75,21 @@ impl EventAdmin {
             Box::pin(self.join_offers(event_id)).await?;
         }
         let before = self.current_prices(event_id).await?;
-        let is_new = |id: &str| before.iter().flat_map(|it| price_list::unlimited_codes(&it.list)).all(|it| it.0 != id);
-        let is_unsafe = self.node.has_safe_defaults() && price_list::unlimited_codes(&list).any(|it| is_new(it.0));
+        let is_new =
+            |id: &str| before.iter().flat_map(|it| price_list::unlimited_codes(&it.list)).all(|(old, ..)| old != id);
+        let is_unsafe = self.node.has_safe_defaults() && price_list::unlimited_codes(&list).any(|(id, ..)| is_new(id));
         let choices = Vec::from_iter(is_unsafe.then_some("a single-use code for any number of tickets"));
         let put = Box::pin(self.node.command(event_id, key, Command::SetPrices(Arc::new(PriceList { list, source }))));
-        let applied = self.node.choose_unsafely(&self.node.event_entry(event_id)?.organiser, &choices, put).await?;
+        let applied = self.node.choose_unsafely(&self.organiser_of(event_id)?, &choices, put).await?;
         let mut applied = self.with_file_warnings(applied).await;
         applied.warnings.extend(notes);
         Ok(applied)
     }
 
-    /// Checks that the caller may give the event this list.
-    pub(crate) async fn check_list(&self, caller: &Caller, event_id: u64, list: &List) -> Answer<()> {
+    pub(crate) async fn check_list(&self, caller: &Caller, event_id: SaleId, list: &List) -> Answer<()> {
         self.node.require_level(list.level())?;
         self.check_codes_preserved(event_id, list).await?;
-        // Such an amount switches the whole list to the simple calculation, which only an event that has it may keep.
+        // An amount off the rounding step needs the earlier calculation, which only an event that has it may keep.
         if !list.terms.is_corrected() && list.has_off_step_amount() {
             let current = self.current_prices(event_id).await?;
             let limits_tickets = list.terms.rules().iter().any(|it| it.tickets_per_use.is_some());
@@ -116,7 +117,7 @@ impl EventAdmin {
         if is_trial { Vec::new() } else { onsale_prices::revealing_types(list) }
     }
 
-    pub(crate) async fn kept_codes(&self, event_id: u64) -> Answer<KeptCodes> {
+    pub(crate) async fn kept_codes(&self, event_id: SaleId) -> Answer<KeptCodes> {
         let (stored, is_safe) = (self.current_prices(event_id).await?, self.node.has_safe_defaults());
         if stored.as_ref().is_none_or(|it| price_list::unlimited_codes(&it.list).next().is_none()) {
             return Ok(KeptCodes::new(None, is_safe));
@@ -124,10 +125,9 @@ impl EventAdmin {
         Ok(self.node.parse(event_id, move || KeptCodes::new(stored.as_deref(), is_safe)).await?)
     }
 
-    /// Compiles a price list for the event's seating plan and a start time.
     async fn compile_prices(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         starts_at_ms: i64,
         source: String,
         read: fn(&str) -> Result<onsale_prices::PriceList, Problem>,
@@ -144,9 +144,9 @@ impl EventAdmin {
         Ok(self.node.parse(event_id, compile).await??)
     }
 
-    /// Returns the price list, and where its rules would apply after a start. A rule's *slot* is the days or hours to
+    /// Returns the price list, and its rules' slots for a new start time. A rule's *slot* is the days or hours to
     /// which it is limited. The caller holds the event's lock.
-    pub fn price_slots(&self, event_id: u64, starts_at_ms: i64) -> BoxFuture<'_, Answer<Option<SlotPrices>>> {
+    pub fn price_slots(&self, event_id: SaleId, starts_at_ms: i64) -> BoxFuture<'_, Answer<Option<SlotPrices>>> {
         Box::pin(async move {
             let Some(stored) = self.current_prices(event_id).await? else { return Ok(None) };
             let (source, is_corrected) = (stored.source.clone(), stored.list.terms.is_corrected());
@@ -162,7 +162,6 @@ impl EventAdmin {
         })
     }
 
-    /// Reads the event's current price list, or an earlier version.
     async fn get_prices(&self, call: &Call, GetPrices { event_id, query }: GetPrices) -> Answer<Prices> {
         let version = query.version;
         let handle = self.node.replica(event_id)?;
@@ -186,7 +185,7 @@ impl EventAdmin {
             let event = Event { categories: &names.collect::<Vec<_>>(), ..Event::default() };
             // A stored file should always parse. If it does not, the list is still shown.
             let parsed = price_list::read_stored(&stored.source);
-            // That is not so for a file that only the earlier calculation supports.
+            // A file that only the earlier calculation supports is not outdated.
             let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
             let unmatched = parsed.map(|parsed| parsed.for_event(&event, &[]).1);
             Prices {
@@ -201,13 +200,11 @@ impl EventAdmin {
         Ok(view.await?)
     }
 
-    /// Reports the revenue of paid orders by category, ticket type and channel.
     async fn get_earnings(&self, _: &Call, GetEarnings { event_id }: GetEarnings) -> Answer<responses::Earnings> {
         let handle = self.node.leading_replica(event_id)?;
         let lists = self.node.read(&handle, |sale, _| {
             let latest = sale.price_list().map_or(0, |(version, _)| version);
-            let lists = (1..=latest).map(|version| sale.price_list_of(version));
-            lists.collect::<Vec<_>>()
+            Vec::from_iter((1..=latest).map(|version| sale.price_list_of(version)))
         });
         let lists = lists.await?;
         let last = lists.last().and_then(Option::as_ref).ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;

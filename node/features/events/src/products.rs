@@ -1,4 +1,5 @@
-//! Lists and edits an event's products, and creates an event from them.
+//! Lists and edits an event's products, and creates an event from them. Products are a combined view of the seating
+//! plan, the price list and the policy, so an edit is a revision of all three.
 
 use std::sync::Arc;
 
@@ -13,13 +14,13 @@ use onsale_api::products::{Edited, EventFromProducts, ProductList};
 use onsale_api::revision::Revised;
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_api::{products, timestamp};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::event::policy::Policy;
 use onsale_plan::revision::Wanted;
 
-use crate::EventAdmin;
 use crate::create::{created, entry, for_caller, sale_id};
 use crate::revision::Revision;
+use crate::{END_TIME_STEP, EventAdmin, POLICY_STEP, PRICES_STEP};
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::list_products);
@@ -31,7 +32,7 @@ impl EventAdmin {
         self.products(event_id).await
     }
 
-    pub(crate) async fn products(&self, event_id: u64) -> Answer<ProductList> {
+    pub(crate) async fn products(&self, event_id: SaleId) -> Answer<ProductList> {
         let replica = self.node.fresh_replica(event_id).await?;
         // Read the version first. If a revision follows, edits that are based on this list are refused.
         let plan_version = self.node.read(&replica, |sale, _| sale.plan_version()).await?;
@@ -72,7 +73,7 @@ impl EventAdmin {
         {
             let mut change = EventChange::default();
             change.details.ends_at = Some(timestamp::format(until_ms));
-            self.change_locked(&call.caller, event_id, step(key, 0x40), change).boxed().await?;
+            self.change_locked(&call.caller, event_id, step(key, END_TIME_STEP), change).boxed().await?;
         }
         Ok(revised)
     }
@@ -84,7 +85,7 @@ impl EventAdmin {
         key: IdempotencyKey,
         request: EventFromProducts,
     ) -> Answer<(NewEvent, [String; 2])> {
-        let (event_id, owner) = (sale_id(key), caller.organiser.as_deref().unwrap_or_default());
+        let (event_id, owner) = (sale_id(key), caller.tenant());
         let (event, edited) = self.node.parse_for(owner, move || request.build(key)).await??;
         let Edited { map, prices, policy, .. } = edited;
         let saved = Saved {
@@ -113,10 +114,10 @@ impl EventAdmin {
             let event_id = self.create(event).boxed().await?.entry.event_id;
             let _guard = self.node.event_locks.lock(event_id).await;
             if !prices.is_empty() {
-                self.put_prices(caller, event_id, step(key, 0x10), prices).boxed().await?;
+                self.put_prices(caller, event_id, step(key, PRICES_STEP), prices).boxed().await?;
             }
             if !policy.is_empty() {
-                self.put_policy(caller, event_id, step(key, 0x20), policy).boxed().await?;
+                self.put_policy(caller, event_id, step(key, POLICY_STEP), policy).boxed().await?;
             }
             Ok(created(call, &self.summary(event_id).await?)?)
         })

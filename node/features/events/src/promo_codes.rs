@@ -16,7 +16,7 @@ use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
 use onsale_api::requests::code_target;
 use onsale_api::responses::{CodesAdded, CodesRemoved};
 use onsale_api::table::Table;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::orders::PriceList;
 use onsale_core::price::List;
 use onsale_core::promo_codes::{ADDED_MAX, AddedCodes, Target, TargetKind};
@@ -41,7 +41,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 
 /// The codes of one rule or ticket type, locked for a change that the caller may make.
 pub(crate) struct LockedCodes {
-    event_id: u64,
+    event_id: SaleId,
     pub target: Target,
     pub prices: Arc<PriceList>,
     /// Includes the codes that the event shares with others.
@@ -59,23 +59,23 @@ impl EventAdmin {
         let mut report = blocking(move || CodeReport::new(prices, &added)).await?;
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
             let numbers = first..event.orders.min(first + PAGE_SIZE);
-            let step = self.node.read(&replica, move |sale, _| {
+            let tallied = self.node.read(&replica, move |sale, _| {
                 numbers.for_each(|number| report.add_order(sale, number));
                 report
             });
-            report = step.await?;
+            report = tallied.await?;
         }
         let queries;
         (queries, report) = self.node.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
         report.set_allowances(allowances(&**self.node.router(), queries).await);
         let mut rows = Vec::new();
         loop {
-            let step = self.node.read(&replica, move |sale, _| {
+            let page = self.node.read(&replica, move |sale, _| {
                 let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
                 (report, rows)
             });
             let more;
-            (report, more) = step.await?;
+            (report, more) = page.await?;
             if more.is_empty() {
                 let about = self.node.report_header("code-usage", Some(&event));
                 return request.reply(blocking(move || Table::new(about, &COLUMNS, rows)).await?);
@@ -90,11 +90,11 @@ impl EventAdmin {
         GenerateCodes { event_id, body: request }: GenerateCodes,
     ) -> Answer<CodesAdded> {
         let key = call.key;
-        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
+        let (kind, typed_id) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed_id).await?;
         // The codes must be unguessable, but a waiting room publishes the seed for its event's ID. So use the seed for
         // the bitwise inverse of that ID, which stays secret.
-        let secret = self.node.seed(!event_id, key).await?.0;
+        let secret = self.node.seed(SaleId(!event_id.0), key).await?.0;
         let make = move || {
             let codes = generate(&secret, &request.prefix.unwrap_or_default(), request.count)?;
             Ok(CodeFile { codes, ..CodeFile::default() })
@@ -107,10 +107,10 @@ impl EventAdmin {
         call: &Call,
         ImportCodes { event_id, query: request, file }: ImportCodes,
     ) -> Answer<CodesAdded> {
-        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
+        let (kind, typed_id) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed_id).await?;
         let key = (!request.dry_run).then_some(call.key);
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let organiser = self.organiser_of(event_id)?;
         let mappings = self.node.mappings(&organiser, None).await?;
         let today = self.node.zone(event_id).civil(self.node.now_ms() as i64).date();
         let target = locked.target.clone();
@@ -165,7 +165,8 @@ impl EventAdmin {
         };
         let (target, codes, response) = self.node.parse(event_id, prepare).await??;
         if let Some((key, offer)) = key.zip(owner) {
-            Box::pin(self.change_shared_codes(event_id, key, offer, Arc::new(codes), Some(Vec::new()))).await?;
+            let remove_none = Some(Vec::new());
+            Box::pin(self.change_shared_codes(event_id, key, offer, Arc::new(codes), remove_none)).await?;
         } else if let Some(key) = key {
             self.node.run_service(event_id, key, Service::AddCodes { target, codes }).await?;
         }
@@ -177,12 +178,12 @@ impl EventAdmin {
         call: &Call,
         RemoveCodes { event_id, body: request }: RemoveCodes,
     ) -> Answer<CodesRemoved> {
-        // A valid request has `all` and no codes, or codes without `all`.
+        // A valid request has either `all` or codes.
         if request.all != request.codes.is_empty() {
             return Err(Problem::bad_request("set either `codes` or `all`").into());
         }
-        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
+        let (kind, typed_id) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed_id).await?;
         let LockedCodes { target, prices, added, guard: _guard, .. } = locked;
         let prepare = move || {
             // Codes are stored under their normalised text, which `fold` returns.
@@ -212,13 +213,13 @@ impl EventAdmin {
         Ok(response)
     }
 
-    /// Finds the rule or ticket type with the typed ID, checks that the caller may change its codes, and locks them.
+    /// Finds the rule or ticket type with this ID, checks that the caller may change its codes, and locks them.
     pub(crate) async fn lock_target_codes(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         kind: TargetKind,
-        typed: &str,
+        typed_id: &str,
     ) -> Answer<LockedCodes> {
         let (prices, added) = self.node.query(event_id, read_codes).await??;
         let mut ids: Vec<&str> = match kind {
@@ -230,9 +231,9 @@ impl EventAdmin {
         let targets = added.0.keys().filter(|it| it.kind == kind);
         let orphans = targets.filter(|it| it.audience_in(&prices.list).is_none());
         ids.extend(orphans.map(|it| &*it.id));
-        let at = find(ids.iter().copied(), typed).ok_or_else(|| {
+        let at = find(ids.iter().copied(), typed_id).ok_or_else(|| {
             Problem::bad_request(format!(
-                "the price list has no {} {typed:?}. Add it, or use one of {ids:?}",
+                "the price list has no {} {typed_id:?}. Add it, or use one of {ids:?}",
                 noun(kind)
             ))
         })?;
@@ -244,7 +245,7 @@ impl EventAdmin {
     }
 
     /// Refuses a price list under which added codes would stop working. The caller holds the event's lock.
-    pub(crate) async fn check_codes_preserved(&self, event_id: u64, new: &List) -> Answer<()> {
+    pub(crate) async fn check_codes_preserved(&self, event_id: SaleId, new: &List) -> Answer<()> {
         let added = self.node.query(event_id, |sale, _| sale.added_codes()).await?;
         match added.0.iter().find(|(target, _)| target.audience_in(new).is_none()) {
             None => Ok(()),

@@ -7,6 +7,7 @@ use futures::future::BoxFuture;
 use onsale_api::call::Answer;
 use onsale_api::listing::DraftAccess;
 use onsale_cluster::author;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::PutListing;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{Map, ROOT_GROUP, SaleState};
@@ -17,9 +18,9 @@ use crate::EventAdmin;
 const INTERVAL: Duration = Duration::from_millis(250);
 
 impl EventAdmin {
-    /// Follows a command that has opened a sale or its waiting room.
-    pub(crate) async fn publish_on_opening(&self, event_id: u64) -> Answer<()> {
-        let awaited = || self.node.map().listings.get(&event_id).filter(|it| it.awaits_opening()).cloned();
+    /// Publishes a draft that awaits the opening. Call it after opening a sale or its waiting room.
+    pub(crate) async fn publish_on_opening(&self, event_id: SaleId) -> Answer<()> {
+        let awaited = || self.node.map().listings.get(&event_id.0).filter(|it| it.awaits_opening()).cloned();
         if awaited().is_none() {
             return Ok(());
         }
@@ -35,15 +36,16 @@ impl EventAdmin {
     /// Publishes the events whose sales window has opened, while this node leads the root group.
     pub fn run_publication(self: Arc<Self>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let (mut version, mut scheduled) = (None, Vec::new());
+            let (mut seen_version, mut scheduled) = (None, Vec::new());
             loop {
                 sleep(INTERVAL).await;
                 let cluster = &self.node.parts.cluster;
                 if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
                     continue;
                 }
-                if version.replace(self.node.map().version) != Some(self.node.map().version) {
-                    scheduled = scheduled_openings(&self.node.map());
+                let version = Some(self.node.map().version);
+                if version != seen_version {
+                    (seen_version, scheduled) = (version, scheduled_openings(&self.node.map()));
                 }
                 for (_, event_id) in scheduled.iter().take_while(|(at_ms, _)| *at_ms <= self.node.confirmed_ms()) {
                     // A failure is retried in the next round.
@@ -55,11 +57,11 @@ impl EventAdmin {
 }
 
 /// Returns the opening times of the events that await publication, earliest first.
-fn scheduled_openings(map: &Map) -> Vec<(u64, u64)> {
+fn scheduled_openings(map: &Map) -> Vec<(u64, SaleId)> {
     let awaited = map.listings.iter().filter(|(_, listing)| listing.awaits_opening());
     let events = awaited.filter_map(|(id, _)| map.sales.get(id)).filter(|it| it.state == SaleState::Opened);
     let times = events.filter(|it| it.details.sale_opens_at_ms > 0);
-    let mut times = Vec::from_iter(times.map(|it| (it.details.sale_opens_at_ms as u64, it.sale_id)));
+    let mut times = Vec::from_iter(times.map(|it| (it.details.sale_opens_at_ms as u64, SaleId(it.sale_id))));
     times.sort_unstable();
     times
 }

@@ -2,7 +2,6 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
 use onsale_actors::sale::{ChangeFeed, FreezeState, SeatsView, Summary, WatchFailure, WatchedChange};
@@ -24,6 +23,7 @@ use onsale_api::text::time_text;
 use onsale_core::change::SeatState;
 use onsale_core::ids::{Revision, SaleId};
 use onsale_core::seating::Purpose;
+use onsale_engine::sellers::SellerRule;
 use onsale_proto::channel::v1::SeatMap;
 use prost::Message as _;
 
@@ -53,7 +53,7 @@ impl EventAdmin {
         };
         // The prefix keeps a page number from being read as an event ID.
         let from = match query.page.as_deref() {
-            None | Some("") => Some(0),
+            None | Some("") => Some(SaleId(0)),
             Some(page) => page.strip_prefix('e').and_then(|id| id.parse().ok()),
         };
         let from = from.ok_or_else(|| Problem::bad_request("page: must be the next_page of a response"))?;
@@ -79,7 +79,7 @@ impl EventAdmin {
     pub(crate) fn newest_events(&self, caller: &Caller, count: usize) -> Vec<EventEntry> {
         // The newest events that an agent may sell need not be its organiser's newest.
         if self.node.agent_of(caller).is_some() {
-            let (mut events, _) = self.event_page(caller, 0, usize::MAX);
+            let (mut events, _) = self.event_page(caller, SaleId(0), usize::MAX);
             let mut seen = std::collections::BTreeMap::new();
             events.reverse();
             events.retain(|it| {
@@ -95,22 +95,17 @@ impl EventAdmin {
     }
 
     /// Returns up to `count` of the caller's events, starting at the ID `from`, and the ID of the next one.
-    pub(crate) fn event_page(&self, caller: &Caller, from: u64, count: usize) -> (Vec<EventEntry>, Option<u64>) {
+    pub(crate) fn event_page(&self, caller: &Caller, from: SaleId, count: usize) -> (Vec<EventEntry>, Option<SaleId>) {
         let map = self.node.map();
-        let agent = self
-            .node
-            .agent_of(caller)
-            .map(|id| (id, onsale_engine::sellers::SellerRule::new(self.node.map(), self.node.now_ms())));
-        let mut visible = map
-            .sales
-            .range(from..)
-            .filter(|(_, sale)| agent.as_ref().is_none_or(|(id, rule)| rule.admits(sale, *id)))
-            .filter(|(_, sale)| caller.can_access(&sale.organiser));
+        let agent = self.node.agent_of(caller).map(|id| (id, SellerRule::new(self.node.map(), self.node.now_ms())));
+        let mut visible = map.sales.range(from.0..).filter(|(_, sale)| {
+            agent.as_ref().is_none_or(|(id, rule)| rule.admits(sale, *id)) && caller.can_access(&sale.organiser)
+        });
         let events = visible.by_ref().take(count).map(|(_, sale)| self.node.view(sale));
-        (events.collect(), visible.next().map(|(id, _)| *id))
+        (events.collect(), visible.next().map(|(id, _)| SaleId(*id)))
     }
 
-    pub(crate) async fn summary(&self, event_id: u64) -> Answer<EventSummary> {
+    pub(crate) async fn summary(&self, event_id: SaleId) -> Answer<EventSummary> {
         let handle = self.node.replica(event_id)?;
         let entry = self.node.event_entry(event_id)?;
         let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
@@ -163,7 +158,7 @@ impl EventAdmin {
         })
     }
 
-    pub fn read_seats(&self, event_id: u64, is_linearizable: bool) -> BoxFuture<'_, Answer<Seats>> {
+    pub fn read_seats(&self, event_id: SaleId, is_linearizable: bool) -> BoxFuture<'_, Answer<Seats>> {
         Box::pin(async move {
             let handle = self.node.replica(event_id)?;
             let seats = handle.seats(is_linearizable).await.map_err(|failure| self.node.read_failed(failure))?;
@@ -172,31 +167,26 @@ impl EventAdmin {
     }
 
     /// Streams the seat changes after a revision, until the replica becomes stale.
-    pub fn watch_seats(&self, event_id: u64, from: u64) -> BoxFuture<'_, Answer<Feed>> {
+    pub fn watch_seats(&self, event_id: SaleId, from: u64) -> BoxFuture<'_, Answer<Feed>> {
         Box::pin(async move {
             let handle = self.node.replica(event_id)?;
             self.check_not_stale(event_id)?;
             let stale = self.node.parts.cluster.clone().until_stale(handle.group());
-            match handle.watch(Revision(from)).await {
-                Ok(feed) => Ok(change_stream(feed).take_until(stale).boxed()),
-                Err(WatchFailure::Compacted) => Err(Problem::new(
-                    Reason::Compacted,
-                    "the changes after that revision are no longer available. Fetch the seats again",
-                )
-                .with("from", from)
-                .into()),
-                Err(WatchFailure::FromTheFuture) => {
-                    Err(Problem::new(Reason::Conflict, "this node has not reached that revision yet")
-                        .with("from", from)
-                        .into())
+            let (reason, detail) = match handle.watch(Revision(from)).await {
+                Ok(feed) => return Ok(change_stream(feed).take_until(stale).boxed()),
+                Err(WatchFailure::Stopped) => return Err(onsale_admin::refusals::no_leader()),
+                Err(WatchFailure::FromTheFuture) => (Reason::Conflict, "this node has not reached that revision yet"),
+                Err(WatchFailure::Compacted) => {
+                    let detail = "the changes after that revision are no longer available. Fetch the seats again";
+                    (Reason::Compacted, detail)
                 }
-                Err(WatchFailure::Stopped) => Err(onsale_admin::refusals::no_leader()),
-            }
+            };
+            Err(Problem::new(reason, detail).with("from", from).into())
         })
     }
 
     /// Refuses to stream from a stale replica, which a client would mistake for an event without activity.
-    pub fn check_not_stale(&self, event_id: u64) -> Answer<()> {
+    pub fn check_not_stale(&self, event_id: SaleId) -> Answer<()> {
         if self.node.parts.cluster.is_stale(self.node.replica(event_id)?.group()) {
             let reason = "this node has lost contact with the event's leader. Use another node";
             return Err(Problem::new(Reason::NoLeader, reason).into());
@@ -206,7 +196,7 @@ impl EventAdmin {
 
     /// Returns a snapshot of this node's replica. It never uses another node's, because audits compare the replicas.
     async fn dump_replica(&self, _: &Call, DumpReplica { event_id }: DumpReplica) -> Answer<Reply> {
-        let Some(handle) = self.node.router().sales.get(SaleId(event_id)) else {
+        let Some(handle) = self.node.router().sales.get(event_id) else {
             self.node.event_entry(event_id)?; // An unknown event gets its own error.
             let reason = "this node has no replica of the event's group. Use another node";
             return Err(Problem::new(Reason::NoReplicaHere, reason).into());
@@ -214,11 +204,10 @@ impl EventAdmin {
         let layout = handle.layout().await.map_err(|failure| self.node.read_failed(failure))?;
         let exported = handle.export().await.map_err(|failure| self.node.read_failed(failure))?;
         let applied_index = exported.applied_index;
-        let bytes = encode_sale(SaleId(event_id), layout, &exported).encode_to_vec();
+        let bytes = encode_sale(event_id, layout, &exported).encode_to_vec();
         Ok(Reply::file("application/x-protobuf", bytes).with_header("x-applied-index", applied_index.to_string()))
     }
 
-    /// Returns this replica's view of a sale, for debugging.
     async fn inspect_replica(&self, _: &Call, InspectReplica { event_id }: InspectReplica) -> Answer<Belief> {
         let handle = self.node.replica(event_id)?;
         let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
@@ -227,7 +216,7 @@ impl EventAdmin {
 
     /// Returns an event's summary. An agent gets it without the organiser's totals, note and other allotments.
     /// Its `seats.sold` is what it has used of its allotment, including its holds.
-    pub fn summary_for<'a>(&'a self, caller: &'a Caller, event_id: u64) -> BoxFuture<'a, Answer<EventSummary>> {
+    pub fn summary_for<'a>(&'a self, caller: &'a Caller, event_id: SaleId) -> BoxFuture<'a, Answer<EventSummary>> {
         Box::pin(async move {
             let mut summary = self.summary(event_id).await?;
             if self.node.agent_of(caller).is_some() {
@@ -244,7 +233,6 @@ impl EventAdmin {
     }
 }
 
-/// Describes the seats that are blocked for one purpose.
 fn purpose_view(purpose: Purpose, map: &SeatMap) -> Kept {
     let house_seats = purpose.is_house();
     let Purpose { name, seats } = purpose;
@@ -258,7 +246,7 @@ fn purpose_view(purpose: Purpose, map: &SeatMap) -> Kept {
     }
 }
 
-fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> Belief {
+fn debug_view(node_id: u64, event_id: SaleId, summary: &Summary) -> Belief {
     let counts = &summary.counts;
     Belief {
         node_id,
@@ -288,8 +276,7 @@ pub(crate) fn freeze_reason(state: &FreezeState) -> String {
     format!("command {command} of entry {log_index}: {}", state.why)
 }
 
-fn seats_view(event_id: u64, seats: &SeatsView) -> Seats {
-    let encode = |bytes: &Bytes| STANDARD.encode(bytes);
+fn seats_view(event_id: SaleId, seats: &SeatsView) -> Seats {
     let sections = seats.sections.iter().enumerate();
     Seats {
         event_id,
@@ -299,9 +286,9 @@ fn seats_view(event_id: u64, seats: &SeatsView) -> Seats {
             .map(|(section, seats)| responses::SectionSeats {
                 section: section as u32,
                 seat_count: seats.seat_count,
-                held: encode(&seats.held),
-                sold: encode(&seats.sold),
-                blocked: encode(&seats.blocked),
+                held: STANDARD.encode(&seats.held),
+                sold: STANDARD.encode(&seats.sold),
+                blocked: STANDARD.encode(&seats.blocked),
                 capacity: seats.capacity,
                 held_count: seats.held_count,
                 sold_count: seats.sold_count,

@@ -1,5 +1,5 @@
-//! Creates, changes and ends referral links. A link is a row of the policy's `referrals`, so the safeguard checks its
-//! commission, and a new date copies it.
+//! Creates, changes and ends referral links. A link is a row of the policy's `referrals`, so its commission is
+//! guarded like any policy change, and a new performance of the series copies it.
 
 use onsale_actors::normalization::find_referral;
 use onsale_admin::commands::step;
@@ -11,13 +11,13 @@ use onsale_api::problem::Problem;
 use onsale_api::promotion::ReferralEdit;
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::price::ShortString;
 use onsale_map::MapRejection;
 use onsale_units::message;
 use serde_json::{Value, json};
 
-use crate::EventAdmin;
+use crate::{EventAdmin, POLICY_STEP};
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::change_referral);
@@ -29,10 +29,10 @@ impl EventAdmin {
         call: &Call,
         ChangeReferralLink { event_id, query, body: edit }: ChangeReferralLink,
     ) -> Answer<()> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let dates = self.node.dates_in_scope(event_id, &organiser, query.series);
-        if dates.len() > 1 {
-            self.edit_dates(&call.caller, event_id, dates, call.key, json!({ "referral_link": edit })).await
+        let organiser = self.organiser_of(event_id)?;
+        let event_ids = self.node.events_in_scope(event_id, &organiser, query.series);
+        if event_ids.len() > 1 {
+            self.edit_performances(&call.caller, event_id, event_ids, call.key, json!({ "referral_link": edit })).await
         } else {
             Box::pin(self.set_referral(&call.caller, event_id, call.key, edit)).await.map(drop)
         }
@@ -42,14 +42,14 @@ impl EventAdmin {
     pub(crate) async fn set_referral(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         edit: ReferralEdit,
     ) -> Answer<bool> {
         let _guard = self.lock_at_leader(event_id).await?;
         if let Some(id) = edit.partner_id {
             self.await_latest_map().await?;
-            let (map, organiser) = (self.node.map(), self.node.event_entry(event_id)?.organiser);
+            let (map, organiser) = (self.node.map(), self.organiser_of(event_id)?);
             if !map.partners.contains_key(&id) || !map.sellers.is_known_to(&organiser, id) {
                 return Err(map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)));
             }
@@ -59,7 +59,7 @@ impl EventAdmin {
         let draft = self.node.parse(event_id, move || saved.draft(&change)).await??;
         draft.check()?;
         if draft.sets_policy {
-            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?;
+            self.put_policy(caller, event_id, step(key, POLICY_STEP), draft.policy.text).await?;
         }
         Ok(draft.sets_policy)
     }

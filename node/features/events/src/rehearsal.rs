@@ -16,7 +16,7 @@ use onsale_api::call::Answer;
 use onsale_api::operations::events::box_office::SimulateBuyers;
 use onsale_api::problem::{Problem, Reason};
 use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
-use onsale_core::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, VisitorId};
+use onsale_core::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, SaleId, VisitorId};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::{Phase, Rejection};
 use onsale_core::venue::SectionPlan;
@@ -27,7 +27,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::EventAdmin;
 
-/// The most simulations that one node runs at once.
 pub(crate) const CONCURRENCY: usize = 4;
 const VISITORS_MAX: u16 = 5_000;
 /// All visitors arrive within this time.
@@ -41,8 +40,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 /// The event's state when the simulation starts.
-struct Target {
-    event_id: u64,
+struct Simulation {
+    event_id: SaleId,
     /// How many times the test sale had been reset.
     resets: u32,
     has_room: bool,
@@ -66,15 +65,10 @@ impl EventAdmin {
             return Err(Problem::rejected(Rejection::OnlyInTestMode).into());
         }
         let read = self.node.query(event_id, move |sale, now_ms| {
-            let sections = (0..).zip(&sale.venue().sections);
-            let mut areas: Vec<u16> = sections
-                .filter(|(_, plan)| matches!(plan, SectionPlan::General { .. }))
-                .map(|(index, _)| index)
-                .collect();
-            if areas.len() != sale.venue().sections.len() {
-                areas.clear();
-            }
-            let target = Target {
+            let sections = &sale.venue().sections;
+            let is_standing = sections.iter().all(|it| matches!(it, SectionPlan::General { .. }));
+            let areas = if is_standing { Vec::from_iter(0..sections.len() as u16) } else { Vec::new() };
+            let simulation = Simulation {
                 event_id,
                 resets: sale.reset_count(),
                 has_room: sale.room().is_some(),
@@ -87,18 +81,18 @@ impl EventAdmin {
                 }
                 None => sale.phase_at(now_ms) == Phase::Open,
             };
-            takes_visitors.then_some(target)
+            takes_visitors.then_some(simulation)
         });
         let closed = || Problem::new(Reason::Conflict, onsale_units::message!("queue.simulate"));
-        let target = read.await?.ok_or_else(closed)?;
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let simulation = read.await?.ok_or_else(closed)?;
+        let organiser = self.organiser_of(event_id)?;
         let permit = self.rehearsals.take(&organiser, &event_id.to_string());
         let reason = "too many simulations are running on this node. Wait for one to finish";
         let permit = permit.map_err(|_| Problem::new(Reason::Busy, reason))?;
         let (admin, key) = (Arc::clone(self), call.key);
         tokio::spawn(async move {
             let crowd: FuturesUnordered<_> =
-                (0..visitors).map(|number| admin.simulate_visitor(&target, key, number)).collect();
+                (0..visitors).map(|number| admin.simulate_visitor(&simulation, key, number)).collect();
             let _result = timeout(TIMEOUT, crowd.count()).await;
             drop(permit);
         });
@@ -106,39 +100,39 @@ impl EventAdmin {
     }
 
     /// Simulates one visitor, who gives up at the first error.
-    async fn simulate_visitor(&self, target: &Target, rehearsal: IdempotencyKey, number: u16) -> Option<()> {
-        let event_id = target.event_id;
-        // Each visitor has a key for each step: 1 joins the room, 2 holds seats, and 3 confirms or releases them.
+    async fn simulate_visitor(&self, simulation: &Simulation, rehearsal: IdempotencyKey, number: u16) -> Option<()> {
+        let event_id = simulation.event_id;
         let key = |step: u128| IdempotencyKey(rehearsal.0 ^ (u128::from(number) << 4 | step));
+        let [join_key, hold_key, end_key] = [1, 2, 3].map(key);
         // Returns a repeatable number below `bound`. Each decision has its own seed, so that they are independent.
-        let random = |seed: u64, bound: u64| xxh3_64_with_seed(&key(1).0.to_le_bytes(), seed) % bound;
-        let (seller, visitor_id) = ((OPERATOR, NO_CHANNEL), key(1).0);
+        let random = |seed: u64, bound: u64| xxh3_64_with_seed(&join_key.0.to_le_bytes(), seed) % bound;
+        let (seller, visitor_id) = ((OPERATOR, NO_CHANNEL), join_key.0);
         // Most visitors arrive early.
         let delay_ms = random(0, ARRIVAL_MS) * random(1, 1_000) / 1_000;
         sleep(Duration::from_millis(delay_ms)).await;
         let quantity = [1, 1, 2, 2, 2, 2, 3, 4][random(2, 8) as usize];
-        if target.has_room {
+        if simulation.has_room {
             let visitor = VisitorId(visitor_id);
             let join = Command::JoinRoom { visitor, class: 0, party: 1 };
-            self.node.command_as(seller, event_id, key(1), join).await.ok()?;
+            self.node.command_as(seller, event_id, join_key, join).await.ok()?;
             self.wait_for_pass(event_id, visitor).await?;
         }
         sleep(Duration::from_millis(random(3, 2_000))).await;
         // Two in five visitors only browse.
-        if random(4, 5) < 2 || !self.is_same_run(target).await {
+        if random(4, 5) < 2 || !self.is_same_run(simulation).await {
             return None;
         }
-        let line = match target.areas.as_slice() {
+        let line = match simulation.areas.as_slice() {
             [] => HoldLine::BestAvailable {
                 quantity,
-                category: CategoryChoice::AtMost(random(5, target.categories.max(1) as u64) as u16),
+                category: CategoryChoice::AtMost(random(5, simulation.categories.max(1) as u64) as u16),
                 section_count: 0,
                 accessible: false,
                 split: false,
             },
             areas => HoldLine::General { section: areas[random(5, areas.len() as u64) as usize], quantity },
         };
-        let hold = HoldId(key(2).0);
+        let hold = HoldId(hold_key.0);
         let command = Command::PlaceHold(PlaceHold {
             hold,
             buyer: BuyerId(visitor_id),
@@ -151,30 +145,31 @@ impl EventAdmin {
         });
         // Encode the hold here, so that it can be marked as having a verified pass.
         let mut record = Vec::new();
-        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: key(2), hash: 0, command };
+        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: hold_key, hash: 0, command };
         record::encode(&request, &mut record).ok()?;
-        if target.has_room {
+        if simulation.has_room {
             record::mark_pass_verified(&mut record);
         }
-        self.node.run_encoded(event_id, key(2), record.into()).await.ok()?;
+        self.node.run_encoded(event_id, hold_key, record.into()).await.ok()?;
         sleep(Duration::from_millis(1_000 + random(6, 4_000))).await;
         // One in eight visitors abandons the hold.
         let end = match random(7, 8) {
-            roll if roll == 0 || !self.is_same_run(target).await => Command::ReleaseHold { hold },
-            _ => Command::ConfirmHold { hold, order: OrderId(key(3).0), payment: PaymentReference::new(b"rehearsal")? },
+            roll if roll == 0 || !self.is_same_run(simulation).await => Command::ReleaseHold { hold },
+            _ => {
+                Command::ConfirmHold { hold, order: OrderId(end_key.0), payment: PaymentReference::new(b"rehearsal")? }
+            }
         };
-        self.node.command_as(seller, event_id, key(3), end).await.ok()?;
-        Some(())
+        self.node.command_as(seller, event_id, end_key, end).await.ok().map(drop)
     }
 
     /// Returns false once the test sale has been reset, because a reset should leave the venue empty.
-    async fn is_same_run(&self, target: &Target) -> bool {
-        let Ok(replica) = self.node.replica(target.event_id) else { return false };
+    async fn is_same_run(&self, simulation: &Simulation) -> bool {
+        let Ok(replica) = self.node.replica(simulation.event_id) else { return false };
         let resets = replica.read(|sale| sale.reset_count()).await;
-        resets.is_ok_and(|resets| resets == target.resets)
+        resets.is_ok_and(|resets| resets == simulation.resets)
     }
 
-    async fn wait_for_pass(&self, event_id: u64, visitor: VisitorId) -> Option<()> {
+    async fn wait_for_pass(&self, event_id: SaleId, visitor: VisitorId) -> Option<()> {
         loop {
             sleep(POLL_INTERVAL).await;
             let replica = self.node.replica(event_id).ok()?;

@@ -16,11 +16,12 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::parse_unix_ms;
 use onsale_api::responses::{ChangedEvent, Returns};
 use onsale_api::time_zone::Zone;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::event::policy::Policy;
+use onsale_domain::event::schedule::DAY_MS;
 use onsale_domain::sale::after_sale::EventStatus;
 use onsale_log::v1::Rescheduling;
 use onsale_map::SaleEntry;
@@ -32,7 +33,7 @@ use crate::EventAdmin;
 use crate::create::check_organiser;
 
 /// How long buyers can ask for a refund if the event has no start in the future.
-const REFUND_PERIOD_MS: u64 = 14 * 86_400_000;
+const REFUND_PERIOD_MS: u64 = 14 * DAY_MS;
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::change_event);
@@ -81,7 +82,7 @@ impl EventAdmin {
     pub(crate) async fn change(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
@@ -89,20 +90,20 @@ impl EventAdmin {
         self.require_created(event_id).await?;
         let _guard = self.lock_at_leader(event_id).await?;
         let sets_owner = change.organiser.is_some();
-        let owner = self.node.event_entry(event_id)?.organiser;
+        let owner = self.organiser_of(event_id)?;
         let is_transfer = sets_owner && change.organiser != Some(owner);
         let mut warnings = Vec::new();
         if is_transfer {
             warnings = Box::pin(self.check_transfer(event_id)).await?;
         }
-        let fixed_ms = self.node.event_entry(event_id)?.past_until_ms();
+        let past_until_before_ms = self.node.event_entry(event_id)?.past_until_ms();
         let sets_season = change.details.season.as_ref().is_some_and(|name| !name.is_empty());
         let mut changed = self.change_locked(caller, event_id, key, change).await?;
         if sets_season && onsale_box_office::seasons::renewals::extend_to(&self.node, event_id).await.is_err() {
             warnings.push(message!("season.not_kept"));
         }
         if is_transfer {
-            if self.node.event_entry(event_id)?.past_until_ms() > fixed_ms {
+            if self.node.event_entry(event_id)?.past_until_ms() > past_until_before_ms {
                 let text = "earlier revenue and debts stay with the former organiser. Later refunds count against \
                             the new one";
                 warnings.push(text.into());
@@ -122,16 +123,16 @@ impl EventAdmin {
     pub(crate) async fn change_locked(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         change: EventChange,
     ) -> Answer<ChangedEvent> {
         // A new name or organiser does not touch the sale, so it works even if that is frozen.
-        let is_for_map = change.details == Details::default()
+        let is_map_only = change.details == Details::default()
             && change.starts_at.is_none()
             && change.venue.is_none()
             && change.refund_until.is_none();
-        if !is_for_map {
+        if !is_map_only {
             self.flush_schedule(event_id).await?;
         }
         let old = self.node.event_entry(event_id)?;
@@ -139,7 +140,7 @@ impl EventAdmin {
         if new.details.season != old.details.season {
             onsale_box_office::seasons::check_name(&self.node, &new, change.joins_season)?;
         }
-        if is_for_map {
+        if is_map_only {
             let entry = self.node.view(&new);
             self.store_description(new, &change).await?;
             return Ok(ChangedEvent { entry, ..ChangedEvent::default() });
@@ -151,7 +152,7 @@ impl EventAdmin {
         // Validate a new start. More than a day in the past is probably a mistyped year.
         if new.starts_at_ms != old.starts_at_ms {
             let now_ms = self.node.confirmed_ms() as i64;
-            let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - 86_400_000;
+            let is_past = new.starts_at_ms != 0 && new.starts_at_ms < now_ms - DAY_MS as i64;
             if is_past && old.starts_at_ms > now_ms && sale.has_buyers && !change.is_correction {
                 return Err(Problem::bad_request(format!(
                     "starts_at: {} is in the past, and the event has buyers. Check the year. If the event took place \
@@ -162,7 +163,7 @@ impl EventAdmin {
             }
             self.check_funded_start(caller, event_id, new.starts_at_ms).await?;
             if sale.has_buyers || deadline_ms.is_some() {
-                check_entry((&sale.policy, &old), (&policy, &new))?;
+                check_entry(&sale.policy, &old, &policy, &new)?;
             }
         }
         // Decide whether to notify buyers. Correcting a mistake, or editing a finished event, is no change of venue.
@@ -175,7 +176,7 @@ impl EventAdmin {
         let starts_at_ms = new.starts_at_ms.max(0) as u64;
         let until_ms = deadline_ms.unwrap_or(self.default_refund_deadline(&new));
         let notifies = announcement.is_some() && sale.has_buyers && sale.status != EventStatus::Cancelled;
-        // Warn of side effects on the address, the displayed start and the entry rules.
+        // Warn of side effects.
         let entry_rules = &policy.entry.rules;
         let mut warnings = Vec::new();
         let has_new_venue = !change.is_correction && !old.venue.is_empty() && !same_in_order(&old.venue, &new.venue);
@@ -208,7 +209,7 @@ impl EventAdmin {
         if renamed != old {
             self.store_description(renamed, &change).await?;
         }
-        // This comes first, because a retry can no longer tell that the event has moved.
+        // Extend the paired phones' access before storing the date, after which a retry would see no change.
         if new.starts_at_ms > old.starts_at_ms {
             let entry_ends_ms = entry_rules.iter().map(|it| it.until_ms).max().unwrap_or(0);
             self.box_office.extend_pairings(&old, &new, entry_ends_ms).await?;
@@ -231,7 +232,6 @@ impl EventAdmin {
         })
     }
 
-    /// Changes the start with a given deadline for refunds, and reports the event's returns.
     async fn postpone_event(
         &self,
         call: &Call,
@@ -251,7 +251,7 @@ impl EventAdmin {
     /// Returns the event's entry after a move to another hall, which is announced even if the venue keeps its name.
     pub(crate) async fn entry_after_move(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         change: &EventChange,
         old_hall: &str,
     ) -> Answer<SaleEntry> {
@@ -278,7 +278,7 @@ impl EventAdmin {
     }
 
     fn updated_entry(&self, old: &SaleEntry, change: &EventChange) -> Result<SaleEntry, Problem> {
-        let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.node.listed_zone(old.sale_id));
+        let (starts_at, listed_zone) = (change.starts_at.as_deref(), self.node.listed_zone(SaleId(old.sale_id)));
         let (starts_at_ms, details) = change.details.change(starts_at, old.starts_at_ms, &old.details, &listed_zone)?;
         let (change, old) = (change.clone(), old.clone());
         Ok(SaleEntry {
@@ -313,7 +313,7 @@ impl EventAdmin {
         Ok(Some(until_ms as u64))
     }
 
-    async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<Message>> {
+    async fn change_warnings(&self, event_id: SaleId, notifies: bool) -> Answer<Vec<Message>> {
         let mut warnings = self.file_warnings(event_id).await?;
         if notifies {
             warnings.extend(self.silence_warning(event_id).await?);
@@ -321,12 +321,12 @@ impl EventAdmin {
         Ok(warnings)
     }
 
-    /// Returns a warning if no message would reach the event's buyers.
-    pub(crate) async fn silence_warning(&self, event_id: u64) -> Answer<Option<Message>> {
+    /// Warns if no message would reach the buyers.
+    pub(crate) async fn silence_warning(&self, event_id: SaleId) -> Answer<Option<Message>> {
         // The sale keeps one outbox position for each destination of its messages.
         let destinations = self.node.query(event_id, |sale, _| sale.after_sale_header().positions.len()).await?;
-        let can_send = !self.node.parts.settings.destinations.is_empty()
-            || self.node.sends_email(&self.node.event_entry(event_id)?.organiser);
+        let can_send =
+            !self.node.parts.settings.destinations.is_empty() || self.node.sends_email(&self.organiser_of(event_id)?);
         Ok((destinations == 0 || !can_send).then(|| message!("move.silent")))
     }
 }
@@ -346,14 +346,14 @@ fn rescheduling(old: &SaleEntry, new: &SaleEntry, is_same_place: bool) -> Option
 }
 
 /// Refuses a date on which a gate would reject tickets that it accepts on the old one.
-fn check_entry(old: (&Policy, &SaleEntry), new: (&Policy, &SaleEntry)) -> Result<(), Problem> {
+fn check_entry(old_policy: &Policy, old: &SaleEntry, new_policy: &Policy, new: &SaleEntry) -> Result<(), Problem> {
     // Count the entry rules that miss the event's date. Only an increase is refused, so that a rule that was already
     // wrong does not block the change.
-    let [before, after] = [old, new].map(|(policy, entry)| missed_rules(policy, entry.details.ends_at_ms as u64));
-    if after <= before {
+    let missed_before = missed_rules(old_policy, old.details.ends_at_ms as u64);
+    if missed_rules(new_policy, new.details.ends_at_ms as u64) <= missed_before {
         return Ok(());
     }
-    let reason = if new.0.inventory.slots.is_empty() {
+    let reason = if new_policy.inventory.slots.is_empty() {
         "an entry rule ends before the new start time, or excludes its weekday. Update the entry times in the event's \
          policy first"
     } else {

@@ -15,7 +15,7 @@ use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
-use onsale_core::ids::{IdempotencyKey, SeatRef};
+use onsale_core::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
@@ -31,6 +31,7 @@ use onsale_units::text::fold;
 
 pub(crate) use self::request::routes;
 use crate::EventAdmin;
+use crate::seats::{has_seat, seats_in};
 
 const CHANGES_MAX: usize = 200;
 const CONFLICTS_MAX: usize = 100;
@@ -41,9 +42,8 @@ const NAMED_MAX: usize = 10;
 pub(crate) struct Revision {
     pub plan: Wanted,
     pub hints: Hints,
-    /// The text of a new price list.
+    /// The texts of a new price list and a new policy.
     pub prices: Option<String>,
-    /// The text of a new policy.
     pub policy: Option<String>,
     /// Prices for the categories that the price list lacks.
     pub new_prices: BTreeMap<String, CategoryPrice>,
@@ -59,7 +59,7 @@ pub(crate) struct Prepared {
     report: Revised,
 }
 
-/// Returns the new names by the folded old ones.
+/// Maps the normalised old name of each renamed product to its new name.
 fn renamed_products(before: &SeatMap, after: &SeatMap) -> BTreeMap<String, String> {
     let pairs = before.sections.iter().zip(&after.sections);
     pairs
@@ -73,7 +73,7 @@ impl EventAdmin {
     pub(crate) async fn revise(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: Option<IdempotencyKey>,
         revision: Revision,
     ) -> Answer<Revised> {
@@ -84,7 +84,7 @@ impl EventAdmin {
     pub(crate) async fn prepare_revision(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         mut revision: Revision,
     ) -> Answer<Prepared> {
         self.require_created(event_id).await?;
@@ -130,22 +130,21 @@ impl EventAdmin {
         Ok(prepared)
     }
 
-    /// Adds the existing seats that the plan blocks to a revision, unless they are off sale already. A held one then
-    /// prevents the revision, because it would return to the sale.
+    /// Adds the existing seats that the plan blocks to a revision, unless they are off sale already. A held seat
+    /// then prevents the revision, because it would go back on sale if it were released.
     async fn block_existing_seats(&self, replica: &SaleHandle, prepared: &mut Prepared) -> Answer<()> {
         let Prepared { merged, command, report, .. } = prepared;
         if merged.blocked_existing.is_empty() {
             return Ok(());
         }
-        // `false` skips the check for an up-to-date replica, which the caller has made.
-        let view = replica.seats(false).await.map_err(|failure| self.node.read_failed(failure))?;
+        let linearizable = false; // The caller has checked that the replica is up to date.
+        let view = replica.seats(linearizable).await.map_err(|failure| self.node.read_failed(failure))?;
         let mut sold = 0usize;
         for at in &merged.blocked_existing {
             let Some(section) = view.sections.get(usize::from(at.section)) else { continue };
-            let is_in = |plane: &[u8]| plane.get(at.seat as usize / 8).is_some_and(|it| (it >> (at.seat % 8)) & 1 == 1);
-            if is_in(&section.sold) {
+            if has_seat(&section.sold, at.seat) {
                 sold += 1;
-            } else if !is_in(&section.blocked) {
+            } else if !has_seat(&section.blocked, at.seat) {
                 command.blocked.push(*at);
                 report.newly_blocked += 1;
             }
@@ -162,7 +161,7 @@ impl EventAdmin {
 
     pub(crate) async fn finish_revision(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: Option<IdempotencyKey>,
         prepared: Prepared,
     ) -> Answer<Revised> {
@@ -210,13 +209,13 @@ impl EventAdmin {
     /// Returns the seat map with its seats' IDs, which the cached one lacks.
     pub(crate) async fn whole_map(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
         let packed = replica.layout().await.map_err(|failure| self.node.read_failed(failure))?;
-        let decoded = self.node.parse(replica.id().0, move || onsale_plan::layout_from_bytes(&packed));
+        let decoded = self.node.parse(replica.id(), move || onsale_plan::layout_from_bytes(&packed));
         Ok(Arc::new(decoded.await?.map_err(internal)?.1))
     }
 
     async fn find_conflicts(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         map: &SeatMap,
         revision: &Arc<PlanRevision>,
         report: &mut Revised,
@@ -255,16 +254,9 @@ impl EventAdmin {
 /// Returns the seats that a revision would retire although they are kept for the holders of season tickets.
 fn retired_renewal_seats(sale: &Sale, revision: &PlanRevision) -> Vec<SeatRef> {
     let retired = BTreeSet::from_iter(revision.retired_seats.iter().copied());
-    let purposes = sale.blocked_by_purpose().into_iter();
-    purposes
-        .filter(|it| it.name == renewal::PURPOSE)
-        .flat_map(|it| it.seats)
-        .flat_map(|run| {
-            let section = run.section;
-            (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
-        })
-        .filter(|it| retired.contains(it) || revision.retired_sections.contains(&it.section))
-        .collect()
+    let renewals = sale.blocked_by_purpose().into_iter().filter(|it| it.name == renewal::PURPOSE);
+    let runs = Vec::from_iter(renewals.flat_map(|it| it.seats));
+    seats_in(&runs).filter(|it| retired.contains(it) || revision.retired_sections.contains(&it.section)).collect()
 }
 
 fn summarise(before: &SeatMap, merged: &Merged) -> Revised {

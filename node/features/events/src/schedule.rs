@@ -10,7 +10,7 @@ use onsale_api::call::{Answer, EventChange};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::event::directory::{DirectoryEntry, NewSchedule};
 use onsale_domain::event::policy::Policy;
@@ -61,18 +61,18 @@ pub(crate) fn new_schedule(entry: &SaleEntry, stored_version: u64) -> NewSchedul
 
 impl EventAdmin {
     /// Gives a new sale the schedule of its reservation. The caller must prevent concurrent changes to it.
-    pub fn sync_schedule(&self, event_id: u64) -> BoxFuture<'_, Answer<()>> {
+    pub fn sync_schedule(&self, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
             let schedule = schedule_of(&self.node.event_entry(event_id)?);
             if self.stored_schedule(event_id).await? != Some(schedule) {
-                self.node.run_service(event_id, IdempotencyKey(0), Service::SetSchedule { schedule }).await?;
+                self.node.run_service(event_id, IdempotencyKey::NONE, Service::SetSchedule { schedule }).await?;
             }
             Ok(())
         })
     }
 
     /// Reads the sale's schedule without loading an archived sale.
-    pub fn stored_schedule(&self, event_id: u64) -> BoxFuture<'_, Answer<Option<Schedule>>> {
+    pub fn stored_schedule(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Option<Schedule>>> {
         Box::pin(async move {
             let replica = self.node.replica(event_id)?;
             let stored = replica.read_or_cached(
@@ -91,7 +91,7 @@ impl EventAdmin {
         policy: Option<Arc<Policy>>,
         key: IdempotencyKey,
     ) -> Answer<()> {
-        let event_id = entry.sale_id;
+        let event_id = SaleId(entry.sale_id);
         // Without a named time zone, the event follows the UTC offset of its start.
         if !self.has_same_zone(entry) {
             self.fix_closed_periods(event_id).await?;
@@ -113,7 +113,7 @@ impl EventAdmin {
     }
 
     /// Makes sure that this node's map has the sale's date and place, without waiting for its message.
-    pub(crate) async fn flush_schedule(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn flush_schedule(&self, event_id: SaleId) -> Answer<()> {
         let own = self.node.query(event_id, move |sale, _| directory::own_schedule(event_id, sale));
         match own.await?.filter(|change| directory::is_missing(&self.node.map(), change)) {
             Some(change) => self.node.change_map(Change::ScheduleSale(change)).await,
@@ -134,7 +134,7 @@ impl EventAdmin {
                 return Ok(policy);
             }
             let zone = self.node.zone_of(entry).unwrap_or_default();
-            let moved = self.node.parse(entry.sale_id, move || {
+            let moved = self.node.parse(SaleId(entry.sale_id), move || {
                 let shifted = |at_ms| zone.local(zone.shift(at_ms, from_ms, to_ms)).to_string();
                 onsale_prices::policy::reschedule(&policy, to_ms as u64, timestamp::parse, shifted)
             });
@@ -144,7 +144,7 @@ impl EventAdmin {
 
     /// Stores the time zone of the policy, or else of the price list, in the map. Returns a warning for each file that
     /// disagrees with the event. The caller holds the event's lock.
-    pub fn sync_zone(&self, event_id: u64) -> BoxFuture<'_, Answer<Vec<String>>> {
+    pub fn sync_zone(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Vec<String>>> {
         Box::pin(async move {
             let replica = self.node.replica(event_id)?;
             // An archived sale yields no files, so that it is not loaded just for this.

@@ -1,4 +1,4 @@
-//! Blocks and unblocks seats.
+//! Lets staff take seats off sale (block them), optionally for a named purpose, and put them back.
 
 use onsale_admin::commands::Executed;
 use onsale_admin::places::{places, truncate, with_seat_name};
@@ -8,7 +8,8 @@ use onsale_api::operations::events::seats::{BlockSeats, UnblockSeats};
 use onsale_api::problem::Problem;
 use onsale_api::requests::SeatList;
 use onsale_api::responses::Applied;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId, SeatRef};
+use onsale_core::outcome::SeatRun;
 use onsale_domain::command::Command;
 use onsale_proto::channel::v1::SeatMap;
 
@@ -17,6 +18,18 @@ use crate::EventAdmin;
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::block_seats);
     routes.add(EventAdmin::unblock_seats);
+}
+
+pub fn seats_in(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> {
+    runs.iter().flat_map(|run| {
+        let section = run.section;
+        (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
+    })
+}
+
+/// Looks a seat up in a bitmap with one bit per seat, lowest bit first.
+pub(crate) fn has_seat(bitmap: &[u8], seat: u32) -> bool {
+    bitmap.get(seat as usize / 8).is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1)
 }
 
 impl EventAdmin {
@@ -28,8 +41,7 @@ impl EventAdmin {
         self.unblock(event_id, call.key, body).await
     }
 
-    /// Takes available seats off sale.
-    pub(crate) async fn block(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
+    pub(crate) async fn block(&self, event_id: SaleId, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
         let purpose = list.purpose()?;
         list.check()?;
         let map = self.node.read_layout(event_id).await?.map;
@@ -42,7 +54,7 @@ impl EventAdmin {
     }
 
     /// Puts blocked seats back on sale: either the listed ones, or all that are blocked for a purpose.
-    pub(crate) async fn unblock(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
+    pub(crate) async fn unblock(&self, event_id: SaleId, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
         let purpose = list.purpose()?;
         match &purpose {
             Some(_) if !list.is_empty() => {
@@ -65,7 +77,7 @@ impl EventAdmin {
     /// Runs a command. The result names the seats that changed, or the seat that caused a rejection.
     async fn command_on_seats(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         command: Command<'_>,
         map: &SeatMap,

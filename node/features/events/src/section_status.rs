@@ -46,24 +46,26 @@ impl EventAdmin {
         let replica = self.node.fresh_replica(event_id).await?;
         let map = self.node.seat_names(&replica).await?;
         let sections = request.indices(&map)?;
-        let (status, choice, named) = (SectionStatus::from(request.status), request.keep_passes, sections.clone());
+        let (status, choice, selected) = (SectionStatus::from(request.status), request.keep_passes, sections.clone());
         let keeps_passes = choice == Some(true);
         let read = self.node.read(&replica, move |sale, _| {
             let currency = sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals));
-            let is_final = named.iter().all(|it| sale.section_status(*it) == SectionStatus::Cancelled);
-            let preview = |keeps_passes| sale.preview_section_status(&named, status, keeps_passes);
+            let all_cancelled = selected.iter().all(|it| sale.section_status(*it) == SectionStatus::Cancelled);
+            let preview = |keeps_passes| sale.preview_section_status(&selected, status, keeps_passes);
             let if_kept = (choice.is_none() && status == SectionStatus::Cancelled).then(|| preview(true));
-            (preview(keeps_passes), if_kept, currency, is_final)
+            (preview(keeps_passes), if_kept, currency, all_cancelled)
         });
-        let (preview, if_kept, currency, is_final) = read.await?;
+        let (preview, if_kept, currency, all_cancelled) = read.await?;
         let preview = preview.map_err(Problem::rejected)?;
-        // Omitting the choice must not make a refund that cannot be undone.
-        let [ended, ended_if_kept] = [Some(&preview), if_kept.as_ref().and_then(|it| it.as_ref().ok())]
-            .map(|it| it.map(|it| (it.orders.iter().map(|it| it.tickets).sum::<u32>(), it.holds.len())));
-        if ended_if_kept.is_some() && ended_if_kept != ended {
+        // Require `keep_passes` if it changes which tickets and holds end, because a refund cannot be undone.
+        if let Some(Ok(if_kept)) = if_kept
+            && let [ended, ended_if_kept] = [&preview, &if_kept]
+                .map(|it| (it.orders.iter().map(|order| order.tickets).sum::<u32>(), it.holds.len()))
+            && ended != ended_if_kept
+        {
             return Err(Problem::bad_request(onsale_units::message!("sections.passes").prefixed("keep_passes")).into());
         }
-        if is_final && status == SectionStatus::Open {
+        if all_cancelled && status == SectionStatus::Open {
             let reason = "sections: a cancelled section cannot be reopened. Add a new one instead";
             return Err(Problem::bad_request(reason).into());
         }

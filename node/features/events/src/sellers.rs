@@ -1,5 +1,5 @@
-//! Invites partners to an event or a series. The directory records the invitation, the event's policy the commission,
-//! and its rules the allotment. A new date copies the last two with everything else.
+//! Invites partners to an event or a series. The cluster map stores the invitation, the event's policy the
+//! commission, and its rules the allotment (the partner's quota of seats). A new performance copies the last two.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use onsale_api::series::PerformanceOutcome::{Changed, Unchanged};
 use onsale_api::series::edits::{EditSeries, SeriesEdit};
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_core::rules::{ChannelRules, SaleRules};
 use onsale_engine::sellers::SellerRule;
 use onsale_log::v1::change_sellers::Action;
@@ -26,8 +26,18 @@ use onsale_map::{MapRejection, Partner};
 use onsale_units::message;
 use serde_json::{Value, json};
 
-use crate::EventAdmin;
 use crate::series::edits::SeriesTask;
+use crate::{EventAdmin, POLICY_STEP, RULES_STEP};
+
+/// Stands for the partner in a change that concerns all of them.
+const NO_PARTNER: u32 = 0;
+
+/// What an invitation covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    Event,
+    Series,
+}
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::list_sellers);
@@ -39,13 +49,12 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 
 impl EventAdmin {
     async fn choose_sellers(&self, _: &Call, RestrictSellers { event_id, query, body }: RestrictSellers) -> Answer<()> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let event_ids = self.node.dates_in_scope(event_id, &organiser, query.series);
+        let organiser = self.organiser_of(event_id)?;
+        let event_ids = self.node.events_in_scope(event_id, &organiser, query.series);
         if !body.invited_only {
             return self.admit_all_partners(event_id, event_ids).await;
         }
-        let action = Action::Restrict(RestrictEvents { event_ids, is_restricted: true });
-        self.team.change_sellers(&organiser, 0, action).await
+        self.team.change_sellers(&organiser, NO_PARTNER, restriction(&event_ids, true)).await
     }
 
     async fn list_sellers(&self, _: &Call, ListSellers { event_id }: ListSellers) -> Answer<EventSellers> {
@@ -78,7 +87,7 @@ impl EventAdmin {
                 .values()
                 .filter(|it| map.sellers.is_known_to(&event.organiser, it.id) && !rule.is_built_in(it.id));
             EventSellers {
-                invited_only: map.sellers.restricted.contains(&event_id),
+                invited_only: map.sellers.restricted.contains(&event_id.0),
                 sellers: known.map(view).collect(),
             }
         });
@@ -86,19 +95,21 @@ impl EventAdmin {
     }
 
     /// Lets every partner sell `event_ids`. The audit log names `event_id` in the unsafe choice.
-    pub(crate) async fn admit_all_partners(&self, event_id: u64, event_ids: Vec<u64>) -> Answer<()> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let action = Action::Restrict(RestrictEvents { event_ids, is_restricted: false });
+    pub(crate) async fn admit_all_partners(&self, event_id: SaleId, event_ids: Vec<SaleId>) -> Answer<()> {
+        let organiser = self.organiser_of(event_id)?;
+        let action = restriction(&event_ids, false);
         self.node.require_owner()?;
         let choice = format!("all partners may sell event {event_id}");
-        self.node.choose_unsafely(&organiser, &[&choice], self.team.change_sellers(&organiser, 0, action)).await
+        self.node
+            .choose_unsafely(&organiser, &[&choice], self.team.change_sellers(&organiser, NO_PARTNER, action))
+            .await
     }
 
-    /// Decides who sells a new event, as its default or its source does. The creation has its own audit record.
-    pub(crate) async fn restrict_new_event(&self, event_id: u64, is_restricted: bool) -> Answer<()> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        let action = Action::Restrict(RestrictEvents { event_ids: vec![event_id], is_restricted });
-        onsale_cluster::author::scope(None, self.team.change_sellers(&organiser, 0, action)).await
+    /// Decides whether only invited partners sell a new event. The creation has its own audit record.
+    pub(crate) async fn set_invited_only(&self, event_id: SaleId, is_restricted: bool) -> Answer<()> {
+        let organiser = self.organiser_of(event_id)?;
+        let action = restriction(&[event_id], is_restricted);
+        onsale_cluster::author::scope(None, self.team.change_sellers(&organiser, NO_PARTNER, action)).await
     }
 
     /// The invitation comes last, so that the partner never sells without its allotment and commission.
@@ -110,16 +121,16 @@ impl EventAdmin {
         let (is_series, edit) = (query.series, SellerEdit { partner_id, terms: body });
         // A partner collects buyers' money, even without a commission.
         self.node.require_owner()?;
-        let (organiser, partner) = (self.node.event_entry(event_id)?.organiser, edit.partner_id);
-        let dates = self.node.dates_in_scope(event_id, &organiser, is_series);
-        if dates.len() > 1 {
-            self.edit_dates(&call.caller, event_id, dates, call.key, json!({ "seller": edit })).await?;
+        let (organiser, partner) = (self.organiser_of(event_id)?, edit.partner_id);
+        let event_ids = self.node.events_in_scope(event_id, &organiser, is_series);
+        if event_ids.len() > 1 {
+            self.edit_performances(&call.caller, event_id, event_ids, call.key, json!({ "seller": edit })).await?;
         } else {
             Box::pin(self.set_seller_terms(&call.caller, event_id, call.key, edit)).await?;
         }
-        let grant = self.grant_for(event_id, is_series);
-        // Other terms for one date must not outlast the invitation to its series.
-        if !is_series && self.is_invited(event_id, partner, true)? {
+        let grant = self.grant_for(event_id, if is_series { Scope::Series } else { Scope::Event });
+        // Other terms for one performance must not outlast the invitation to its series.
+        if !is_series && self.is_invited(event_id, partner, Scope::Series)? {
             return Ok(());
         }
         self.team.change_sellers(&organiser, partner, Action::Grant(grant)).await
@@ -132,19 +143,19 @@ impl EventAdmin {
         WithdrawSeller { event_id, partner_id: partner, query }: WithdrawSeller,
     ) -> Answer<()> {
         let is_series = query.series;
-        let organiser = self.node.event_entry(event_id)?.organiser;
-        if !is_series && self.is_invited(event_id, partner, true)? {
+        let organiser = self.organiser_of(event_id)?;
+        if !is_series && self.is_invited(event_id, partner, Scope::Series)? {
             return Err(Problem::bad_request(message!("agents.series")).into());
         }
-        let dates = self.node.dates_in_scope(event_id, &organiser, is_series);
-        let mut scopes = Vec::from_iter(dates.into_iter().map(|date| (date, false)));
-        scopes.push((event_id, true));
+        let event_ids = self.node.events_in_scope(event_id, &organiser, is_series);
+        let mut scopes = Vec::from_iter(event_ids.into_iter().map(|id| (id, Scope::Event)));
+        scopes.push((event_id, Scope::Series));
         // A partner whose key is bound to the organiser may sell without an invitation, and is stopped in the same way.
         let rule = SellerRule::new(self.node.map(), self.node.now_ms());
-        for (date, is_series) in scopes {
-            let is_bound = !is_series && rule.needs_no_invitation(&self.node.event_entry(date)?, partner);
-            if is_bound || self.is_invited(date, partner, is_series)? {
-                let grant = AgentGrant { is_withdrawn: true, ..self.grant_for(date, is_series) };
+        for (id, scope) in scopes {
+            let is_bound = scope == Scope::Event && rule.needs_no_invitation(&self.node.event_entry(id)?, partner);
+            if is_bound || self.is_invited(id, partner, scope)? {
+                let grant = AgentGrant { is_withdrawn: true, ..self.grant_for(id, scope) };
                 self.team.change_sellers(&organiser, partner, Action::Grant(grant)).await?;
             }
         }
@@ -155,7 +166,7 @@ impl EventAdmin {
     pub(crate) async fn set_seller_terms(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         edit: SellerEdit,
     ) -> Answer<bool> {
@@ -172,7 +183,7 @@ impl EventAdmin {
         if !is_known {
             self.await_latest_map().await?;
         }
-        let (map, organiser) = (self.node.map(), self.node.event_entry(event_id)?.organiser);
+        let (map, organiser) = (self.node.map(), self.organiser_of(event_id)?);
         let partner = map.partners.get(&id).filter(|_| map.sellers.is_known_to(&organiser, id));
         let channel =
             partner.ok_or_else(|| map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)))?.channel;
@@ -195,10 +206,10 @@ impl EventAdmin {
         let draft = self.node.parse(event_id, move || saved.draft(&with_commission(&saved, id, kind, terms))).await??;
         draft.check()?;
         if draft.sets_policy {
-            self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?;
+            self.put_policy(caller, event_id, step(key, POLICY_STEP), draft.policy.text).await?;
         }
         if sets_rules {
-            self.set_rules(event_id, step(key, 0x30), rules).await?;
+            self.set_rules(event_id, step(key, RULES_STEP), rules).await?;
         }
         Ok(draft.sets_policy || sets_rules)
     }
@@ -209,25 +220,26 @@ impl EventAdmin {
         let current = self.node.query(event_id, |sale, _| Rules::from(sale.rules())).await?;
         let invited = self.invited_partners(event_id)?;
         let rules = change.apply_to(&current, |channel| invited.iter().any(|it| it.channel == channel));
-        self.set_rules(event_id, call.key, rules.into_domain(false)?).await
+        let test_mode = false; // `set_rules` keeps the event's own mode.
+        self.set_rules(event_id, call.key, rules.into_domain(test_mode)?).await
     }
 
-    pub(crate) fn invited_partners(&self, event_id: u64) -> Result<Vec<Partner>, Problem> {
+    pub(crate) fn invited_partners(&self, event_id: SaleId) -> Result<Vec<Partner>, Problem> {
         let (map, event) = (self.node.map(), self.node.event_entry(event_id)?);
         let invited = map.partners.values().filter(|it| map.grants(&event, it.id).any(|grant| !grant.is_withdrawn));
         Ok(invited.cloned().collect())
     }
 
-    /// Applies an `EventEdit` to dates of an event's series, and reports the first that fails.
-    pub(crate) async fn edit_dates(
+    /// Applies an `EventEdit` to some performances of an event's series, and reports the first that fails.
+    pub(crate) async fn edit_performances(
         &self,
         caller: &Caller,
-        event_id: u64,
-        dates: Vec<u64>,
+        event_id: SaleId,
+        event_ids: Vec<SaleId>,
         key: IdempotencyKey,
         edit: Value,
     ) -> Answer<()> {
-        let edits = vec![SeriesEdit { events: Some(dates), edit }];
+        let edits = vec![SeriesEdit { events: Some(event_ids), edit }];
         let task = SeriesTask::Edit(EditSeries { edits });
         let (_, rows) = Box::pin(self.change_series(caller, event_id, key, task)).await?;
         if let Some(row) = rows.into_iter().find(|it| !matches!(it.outcome, Changed | Unchanged)) {
@@ -237,15 +249,20 @@ impl EventAdmin {
         Ok(())
     }
 
-    fn grant_for(&self, event_id: u64, is_series: bool) -> AgentGrant {
-        let id = self.node.map().series_of(event_id).filter(|_| is_series).unwrap_or(event_id);
+    fn grant_for(&self, event_id: SaleId, scope: Scope) -> AgentGrant {
+        let is_series = scope == Scope::Series;
+        let id = self.node.map().series_of(event_id.0).filter(|_| is_series).unwrap_or(event_id.0);
         AgentGrant { id, is_series, is_withdrawn: false }
     }
 
-    fn is_invited(&self, event_id: u64, partner: u32, is_series: bool) -> Result<bool, Problem> {
+    fn is_invited(&self, event_id: SaleId, partner: u32, scope: Scope) -> Result<bool, Problem> {
         let (map, event) = (self.node.map(), self.node.event_entry(event_id)?);
-        Ok(map.grants(&event, partner).any(|it| !it.is_withdrawn && it.is_series == is_series))
+        Ok(map.grants(&event, partner).any(|it| !it.is_withdrawn && it.is_series == (scope == Scope::Series)))
     }
+}
+
+fn restriction(event_ids: &[SaleId], is_restricted: bool) -> Action {
+    Action::Restrict(RestrictEvents { event_ids: event_ids.iter().map(|id| id.0).collect(), is_restricted })
 }
 
 fn with_cap(rules: &SaleRules, channel: ChannelId, cap: u32) -> SaleRules {

@@ -1,6 +1,6 @@
-//! Brings a performance of a series to the wanted prices, policy and state.
+//! Changes the prices, policy and sale state of a series' performances, which the API also calls its *dates*.
 //!
-//! A change is one command to the organiser (`submit`). Its messages reach each performance, whose leader carries it
+//! A change is one command to the organiser (`submit`). It sends a message to each performance, whose leader carries it
 //! out (`worker`). Each step there compares the sale with what is wanted, so it is safe to repeat.
 
 mod copy;
@@ -24,7 +24,7 @@ use onsale_api::responses::EventEntry;
 use onsale_api::series::{ChangeSeries, PerformanceOutcome, SeriesState};
 use onsale_api::{price_list, timestamp};
 use onsale_auth::secret::random;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Phase;
 use onsale_domain::Sale;
 use onsale_domain::command::Command;
@@ -34,7 +34,7 @@ use onsale_log::v1::PutListing;
 use onsale_map::SaleState;
 use onsale_units::{Message, message};
 
-use crate::EventAdmin;
+use crate::{EventAdmin, POLICY_STEP, PRICES_STEP, timed_key};
 
 /// How long before the start an entry rule may end and still belong to the same performance.
 const EARLY_ENTRY_MS: i64 = 12 * 3_600_000;
@@ -49,7 +49,7 @@ impl EventAdmin {
     pub(crate) fn select_performances(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         change: &ChangeSeries,
     ) -> Answer<(u64, Vec<EventEntry>)> {
         if change.prices.is_none()
@@ -64,31 +64,32 @@ impl EventAdmin {
         Ok((series_id, change.only.select(events, &self.node.zone(event_id))?))
     }
 
-    fn series_id(&self, event_id: u64) -> Answer<u64> {
+    fn series_id(&self, event_id: SaleId) -> Answer<u64> {
         let label = self.node.performance(event_id)?.label();
         let reason = format!("{label} is not part of a series. Create one with `onsale ctl series create`");
-        Ok(self.node.map().series_of(event_id).ok_or_else(|| Problem::bad_request(reason))?)
+        Ok(self.node.map().series_of(event_id.0).ok_or_else(|| Problem::bad_request(reason))?)
     }
 
     /// Returns the created performances of a series that belong to one organiser, earliest first.
-    fn dates_of(&self, organiser: &str, series_id: u64) -> Vec<u64> {
+    fn performances_of(&self, organiser: &str, series_id: u64) -> Vec<SaleId> {
         let map = self.node.map();
         let sales = map.series_members(series_id).filter_map(|it| map.sales.get(&it.sale_id));
         let mut sales = Vec::from_iter(sales.filter(|it| it.organiser == organiser && it.state != SaleState::Reserved));
         sales.sort_by_key(|it| (it.starts_at_ms, it.sale_id));
-        sales.iter().map(|it| it.sale_id).collect()
+        sales.iter().map(|it| SaleId(it.sale_id)).collect()
     }
 
-    /// Returns an idempotency key for one attempt. As in a UUIDv7, the top 48 bits are the time.
+    /// Returns an idempotency key for one attempt.
     fn attempt_key(&self) -> Result<IdempotencyKey, Problem> {
         let nonce = u64::from_le_bytes(random().map_err(internal)?);
-        Ok(IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(nonce)))
+        Ok(timed_key(self.node.confirmed_ms(), nonce))
     }
 
+    /// Applies a change to one performance. The dates in its files are shifted from those of `written_for`.
     async fn apply_change(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         written_for: &Performance,
         change: &ChangeSeries,
@@ -115,8 +116,9 @@ impl EventAdmin {
             self.check_policy_date(event_id, written_for, policy).await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
+        let resets = false;
         let policy = match policy {
-            Some(text) => Some(self.complete_policy(event_id, text, false).await?),
+            Some(text) => Some(self.complete_policy(event_id, text, resets).await?),
             None => None,
         };
         // An identical file is still set again if the stored list uses the price calculation of an earlier release.
@@ -125,13 +127,13 @@ impl EventAdmin {
             old.is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
-            notes = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes()).await?.warnings;
+            notes = self.set_prices(caller, event_id, step(key, PRICES_STEP), text.as_bytes()).await?.warnings;
             is_changed = true;
         }
         let shared =
             if change.prices.is_some() { Box::pin(self.share_saved_codes(event_id)).await? } else { Vec::new() };
         if let Some(text) = policy.filter(|text| old_policy.source != *text) {
-            let mut applied = self.set_policy(caller, event_id, step(key, 0x20), text.as_bytes()).await;
+            let mut applied = self.set_policy(caller, event_id, step(key, POLICY_STEP), text.as_bytes()).await;
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
             {
@@ -180,7 +182,7 @@ impl EventAdmin {
 
     /// Refuses to announce a sale that opens now or by itself, if the shop would have nothing to sell. An event without
     /// prices can still be opened for partners that set their own.
-    async fn require_prices_to_publish(&self, event_id: u64, opens: bool) -> Answer<()> {
+    async fn require_prices_to_publish(&self, event_id: SaleId, opens: bool) -> Answer<()> {
         let is_scheduled = self.node.event_entry(event_id)?.details.sale_opens_at_ms > 0;
         let is_unpriced = self.node.query(event_id, move |sale, _| {
             let has_price =
@@ -195,7 +197,7 @@ impl EventAdmin {
 
     /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every
     /// performance.
-    async fn check_policy_date(&self, event_id: u64, event: &Performance, policy: String) -> Answer<()> {
+    async fn check_policy_date(&self, event_id: SaleId, event: &Performance, policy: String) -> Answer<()> {
         let Some(start_ms) = event.starts_at_ms else { return Ok(()) };
         let suits = move || {
             // Try 12 hours before the start too, so that a rule for early entry does not count as another date.
@@ -216,7 +218,7 @@ impl EventAdmin {
     /// Returns the price list and the policy with their timestamps moved to a performance.
     async fn shifted_files(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         from: &Performance,
         change: &ChangeSeries,
     ) -> Answer<(Option<String>, Option<String>)> {
@@ -241,7 +243,7 @@ impl EventAdmin {
     }
 
     /// Returns whether the listing changed.
-    async fn publish(&self, sale_id: u64, published: bool) -> Answer<bool> {
+    async fn publish(&self, sale_id: SaleId, published: bool) -> Answer<bool> {
         let stored = self.node.performance(sale_id)?.listing.unwrap_or_default();
         let current = DraftAccess::of(&stored);
         let access =
@@ -249,7 +251,7 @@ impl EventAdmin {
         if access == current {
             return Ok(false);
         }
-        let mut put = PutListing { sale_id, zone: String::new(), ..PutListing::clone(&stored) };
+        let mut put = PutListing { sale_id: sale_id.0, zone: String::new(), ..PutListing::clone(&stored) };
         DraftAccess::set(&mut put, access);
         self.put_listing(put).await?;
         Ok(true)

@@ -1,4 +1,7 @@
-//! Shares promo codes and their limits between events, and reports their total use. See `onsale_domain::promotions::shared_codes`.
+//! Shares promo codes and their limits between events, and reports their total use.
+//!
+//! An *offer* is a price rule or ticket type whose limits the organiser's actor counts across a series, or across all
+//! its events. See `onsale_domain::promotions::shared_codes`.
 
 mod members;
 mod safeguards;
@@ -13,7 +16,7 @@ use onsale_api::operations::events::promo_codes::{ListSharedCodes, ShareCodes};
 use onsale_api::problem::Problem;
 use onsale_api::requests::code_target;
 use onsale_api::shared_codes::{self, CodeScope, SharedOffer, SharedOfferUse, SharedOffers};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::promo_codes::shared::Terms;
 use onsale_core::promo_codes::{Codes, Target, TargetKind};
 use onsale_domain::command::Service;
@@ -37,8 +40,7 @@ impl EventAdmin {
         self.shared_offers(event_id).await
     }
 
-    /// Lists the offers that cover an event, with their total use.
-    pub(crate) async fn shared_offers(&self, event_id: u64) -> Answer<SharedOffers> {
+    pub(crate) async fn shared_offers(&self, event_id: SaleId) -> Answer<SharedOffers> {
         let offers = self.offers_with_members(event_id).await?;
         let test_mode = self.node.event_entry(event_id)?.test_mode;
         Ok(SharedOffers {
@@ -65,12 +67,12 @@ impl EventAdmin {
     async fn start_sharing(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         request: &shared_codes::ShareCodes,
     ) -> Answer<Vec<Message>> {
-        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(caller, event_id, kind, typed).await?;
+        let (kind, typed_id) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(caller, event_id, kind, typed_id).await?;
         let (organiser, series) = self.offer_scope(event_id)?;
         let target = &locked.target;
         let own = Terms::from_list(&locked.prices.list, target.clone(), Some(series));
@@ -106,7 +108,8 @@ impl EventAdmin {
         if !codes.is_empty()
             && let Some(offer) = self.owner_of_codes(event_id, target).await?
         {
-            self.change_shared_codes(event_id, step(key, 1), offer, codes, Some(Vec::new())).await?;
+            let remove_none = Some(Vec::new());
+            self.change_shared_codes(event_id, step(key, 1), offer, codes, remove_none).await?;
         }
         Ok(warnings)
     }
@@ -114,7 +117,7 @@ impl EventAdmin {
     async fn stop_sharing(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         request: &shared_codes::ShareCodes,
     ) -> Answer<()> {
@@ -122,13 +125,13 @@ impl EventAdmin {
             let reason = "the scope `event` has no shared limits. Set the event's limits in its price list";
             return Err(Problem::bad_request(reason).into());
         }
-        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let (kind, typed_id) = code_target(&request.rule, &request.ticket_type)?;
         let (organiser, series) = self.offer_scope(event_id)?;
         let mut offers = self.node.query_organiser(&organiser, &ALL_OFFERS).await?.offers;
         offers.retain(|it| it.terms.target.kind == kind && it.terms.covers(series));
-        let Some(at) = find(offers.iter().map(|it| it.terms.target.id.as_str()), typed) else {
+        let Some(at) = find(offers.iter().map(|it| it.terms.target.id.as_str()), typed_id) else {
             // It is not shared, but a mistyped name is still an error.
-            return self.lock_target_codes(caller, event_id, kind, typed).await.map(drop);
+            return self.lock_target_codes(caller, event_id, kind, typed_id).await.map(drop);
         };
         let (offer, target) = (offers[at].id, offers[at].terms.target.clone());
         let _guard = self.lock_codes(caller, event_id, &target.id).await?;
@@ -163,7 +166,7 @@ impl EventAdmin {
     }
 
     /// Returns the offer that keeps a target's generated and imported codes, or `None` if the event does.
-    pub(crate) async fn owner_of_codes(&self, event_id: u64, target: &Target) -> Answer<Option<Serial>> {
+    pub(crate) async fn owner_of_codes(&self, event_id: SaleId, target: &Target) -> Answer<Option<Serial>> {
         let target = target.clone();
         let read = self.node.query(event_id, move |sale, _| {
             let (_, offer, _) = sale.shared_offers().find(|(.., terms)| terms.target == target)?;
@@ -175,7 +178,7 @@ impl EventAdmin {
     /// Changes an offer's codes, and waits until its events have them. See `Service::ChangeOfferCodes`.
     pub(crate) async fn change_shared_codes(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         offer: Serial,
         add: Arc<Codes>,
@@ -191,7 +194,7 @@ fn limits(terms: &Terms) -> [Option<i64>; 3] {
     [terms.uses.map(i64::from), terms.uses_per_code.map(i64::from), terms.budget]
 }
 
-/// Warns if this event cannot use all that is shared.
+/// Warns if the event's currency or own limits keep it from using the shared limits in full.
 fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<Message> {
     let mut pairs = limits(own).into_iter().zip(limits(shared));
     if shared.budget.is_some() && own.currency != shared.currency {
@@ -208,7 +211,7 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
     let members =
         offer.members.iter().filter(|it| it.is_test == test_mode && (it.uses > 0 || it.is_offered && !it.has_left));
     let events =
-        Vec::from_iter(members.map(|it| SharedOfferUse { event_id: it.event.0, used: it.uses, discount: it.discount }));
+        Vec::from_iter(members.map(|it| SharedOfferUse { event_id: it.event, used: it.uses, discount: it.discount }));
     let id = |kind| (target.kind == kind).then(|| target.id.clone());
     SharedOffer {
         rule: id(TargetKind::Rule),
@@ -224,6 +227,6 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
         used: events.iter().map(|it| it.used).sum(),
         discount: events.iter().map(|it| it.discount).fold(0, i64::saturating_add),
         events,
-        waiting_for: offer.unconfirmed.iter().map(|event| event.0).collect(),
+        waiting_for: Vec::from_iter(offer.unconfirmed),
     }
 }

@@ -23,21 +23,23 @@ impl EventAdmin {
     async fn list_slots(&self, call: &Call, ListSlots { event_id, query }: ListSlots) -> Answer<SlotList> {
         let day = query.day.as_deref().map(read_day).transpose()?;
         let (replica, zone) = (self.node.replica(event_id)?, self.node.zone(event_id));
-        let (map, channel) = (self.node.seat_names(&replica).await?, Some(seller(&call.caller).1));
+        let (map, (_, channel)) = (self.node.seat_names(&replica).await?, seller(&call.caller));
         let read = self.node.read(&replica, move |sale, now_ms| {
-            let calendar = Calendar { sale, slots: sale.slots(), zone: &zone, channel, now_ms };
+            let calendar = Calendar { sale, slots: sale.slots(), zone: &zone, channel: Some(channel), now_ms };
             let Some(last) = sale.slots().last() else { return SlotList::default() };
+            // The current slot is the latest started one that has tickets, or else the first later one that has.
             let upcoming = sale.upcoming_slots(now_ms);
             let (started, later) = upcoming.split_at(upcoming.partition_point(|it| it.starts_ms <= now_ms));
             let started = started.chunk_by(|a, b| a.starts_ms == b.starts_ms).rev();
             let current = started.chain([later]).find_map(|slots| calendar.first_with_tickets(slots));
             let day = day.unwrap_or_else(|| calendar.day_of(current.or(upcoming.first()).unwrap_or(last)));
+            let [_, slots_of_day, _] = calendar.split(day, day);
             let mut list = SlotList {
                 day: Some(day.to_string()),
                 today: zone.civil(now_ms as i64).date().to_string(),
                 last_day: calendar.day_of(last).to_string(),
                 current: current.map(|slot| slot.section),
-                slots: Vec::from_iter(calendar.split(day, day)[1].iter().filter_map(|slot| row(&calendar, &map, slot))),
+                slots: Vec::from_iter(slots_of_day.iter().filter_map(|slot| row(&calendar, &map, slot))),
                 ..SlotList::default()
             };
             if query.calendar {
@@ -76,9 +78,9 @@ fn row(calendar: &Calendar<'_>, map: &SeatMap, slot: &Slot) -> Option<SlotRow> {
 fn totals(sale: &Sale, day: Date, slots: &[Slot]) -> SlotDay {
     let (mut capacity, mut sold, mut status) = (0, 0, SectionStatus::Closed);
     for slot in slots {
-        let tally = sale.slot_tally(slot.section);
-        capacity += tally.iter().sum::<u32>();
-        sold += tally[2];
+        let [available, held, slot_sold] = sale.slot_tally(slot.section);
+        capacity += available + held + slot_sold;
+        sold += slot_sold;
         if status != SectionStatus::Open {
             status = sale.section_status(slot.section);
         }

@@ -13,11 +13,11 @@ use onsale_api::operations::events::terms::{CheckTerms, GetTerms, PreviewTerms, 
 use onsale_api::performance::Details;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::terms::{ChangeTerms, FileEdit, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::sale::after_sale::EventStatus;
 use onsale_units::Message;
 
-use crate::EventAdmin;
+use crate::{EventAdmin, POLICY_STEP, PRICES_STEP};
 
 /// A body can contain the largest files several times: as the base of the merge, as text and as values.
 const BODY_BYTES_MAX: usize = 4 * onsale_prices::BYTES_MAX;
@@ -68,7 +68,7 @@ impl EventAdmin {
     pub(crate) async fn change_terms(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         change: ChangeTerms,
     ) -> Answer<TermsSaved> {
@@ -87,10 +87,12 @@ impl EventAdmin {
         // Each write reports the warnings of both the prices and the policy, so keep only the last write's.
         let mut warnings = None;
         if draft.sets_prices {
-            warnings = Some(self.put_prices(caller, event_id, step(key, 0x10), draft.prices.text).await?.warnings);
+            warnings =
+                Some(self.put_prices(caller, event_id, step(key, PRICES_STEP), draft.prices.text).await?.warnings);
         }
         if draft.sets_policy {
-            warnings = Some(self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?.warnings);
+            warnings =
+                Some(self.put_policy(caller, event_id, step(key, POLICY_STEP), draft.policy.text).await?.warnings);
         }
         // The window comes last, because it may open the sale at once.
         if sets_window {
@@ -104,7 +106,7 @@ impl EventAdmin {
     pub(crate) async fn forbid_card_transfers(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
     ) -> Answer<()> {
         let values = serde_json::Map::from_iter([("transfer".to_owned(), CARD_TRANSFER.into())]);
@@ -116,7 +118,7 @@ impl EventAdmin {
         Box::pin(self.change_terms(caller, event_id, key, change)).await.map(drop)
     }
 
-    pub(crate) async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {
+    pub(crate) async fn saved_terms(&self, event_id: SaleId) -> Answer<Saved> {
         let replica = self.node.fresh_replica(event_id).await?;
         let read = self.node.read(&replica, |sale, _| {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());

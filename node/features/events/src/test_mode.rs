@@ -7,7 +7,7 @@ use onsale_api::call::Answer;
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operations::events::checklist::LeaveTestMode;
 use onsale_auth::secret::random;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_engine::archive::ArchiveSummary;
@@ -15,7 +15,7 @@ use onsale_log::v1::SetTestMode;
 use onsale_log::v1::map_change::Change;
 use onsale_units::message;
 
-use crate::EventAdmin;
+use crate::{EventAdmin, timed_key};
 
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::end_test_mode);
@@ -32,7 +32,7 @@ impl EventAdmin {
     }
 
     /// Deletes everything that was sold in test mode, and leaves the event off sale. A real event is left alone.
-    pub(crate) async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
+    pub(crate) async fn leave_test_mode(&self, event_id: SaleId) -> Answer<LeftTestMode> {
         self.require_created(event_id).await?;
         let _guard = self.node.event_locks.lock(event_id).await;
         let read = self.node.query(event_id, |sale, _| {
@@ -49,7 +49,7 @@ impl EventAdmin {
             // Each attempt has its own secret, so it needs its own key. The sale accepts only one.
             let secret = random().map_err(failed)?;
             let nonce = u64::from_le_bytes(random().map_err(failed)?);
-            let key = IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(nonce));
+            let key = timed_key(self.node.confirmed_ms(), nonce);
             self.node.run_service(event_id, key, Service::LeaveTestMode { secret }).await?;
             if has_used_room {
                 warnings.push(message!("setup.room"));
@@ -60,7 +60,7 @@ impl EventAdmin {
     }
 
     /// Copies the sale's mode to the map. The caller holds the event's lock.
-    pub fn sync_test_mode(&self, sale_id: u64) -> BoxFuture<'_, Answer<()>> {
+    pub fn sync_test_mode(&self, sale_id: SaleId) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
             let replica = self.node.replica(sale_id)?;
             let local =
@@ -69,7 +69,7 @@ impl EventAdmin {
             if local != self.node.event_entry(sale_id)?.test_mode {
                 // The local replica may be behind, so read again with a proof of leadership.
                 let test_mode = self.node.query(sale_id, |sale, _| sale.rules().test_mode).await?;
-                self.node.change_map(Change::SetTestMode(SetTestMode { sale_id, test_mode })).await?;
+                self.node.change_map(Change::SetTestMode(SetTestMode { sale_id: sale_id.0, test_mode })).await?;
             }
             Ok(())
         })

@@ -1,11 +1,10 @@
-//! Finds the unsafe choices in a policy.
+//! Finds the policy values that are less safe than the defaults, for the audit log and the list of unsafe settings.
 
 use onsale_domain::event::options::EventOptions;
 use onsale_domain::event::policy::Policy;
 
 use crate::EventAdmin;
 
-/// An unsafe value in a policy.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Term {
     LateRefunds,

@@ -22,7 +22,7 @@ use onsale_api::responses::{Applied, PassKeyList, Queue, QueueLaneView};
 use onsale_api::{defaults, timestamp};
 use onsale_auth::pass::{PassKeys as _, Purpose, Trust};
 use onsale_core::features::Feature;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::waiting_room::options::RoomOptions;
 use onsale_core::waiting_room::pace::AdmissionLimits;
 use onsale_core::waiting_room::{LaneRules, RoomPhase};
@@ -34,7 +34,7 @@ use onsale_units::message;
 
 use crate::EventAdmin;
 
-/// They distinguish the keys of a call's further commands from its own, in the random bits only.
+/// Arbitrary masks that derive the idempotency keys of a call's further commands, without changing the timestamp.
 const FAIRNESS_STEP: u128 = 0x0545_f491_4f6c_dd1d;
 const OPTIONS_STEP: u128 = 0x1e37_79b9_7f4a_7c15;
 
@@ -99,10 +99,10 @@ impl EventAdmin {
         self.node.make_pass_key().await
     }
 
-    pub fn read_queue(&self, event_id: u64) -> BoxFuture<'_, Answer<Queue>> {
+    pub fn read_queue(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Queue>> {
         Box::pin(async move {
             let handle = self.node.leading_replica(event_id)?;
-            // The options come first, so that the report has any lane that they call appended.
+            // The options come first, so that the report includes the extra lane if they say that there is one.
             let options = self.node.read(&handle, |sale, _| sale.after_sale_header().room_options.clone()).await?;
             let report = handle.room().await.map_err(|failure| self.node.read_failed(failure))?.ok_or_else(no_room)?;
             Ok(view(event_id, &report, options, &handle))
@@ -111,7 +111,7 @@ impl EventAdmin {
 
     pub(crate) async fn enable_room(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         settings: requests::EnableQueue,
     ) -> Answer<Applied> {
@@ -144,27 +144,27 @@ impl EventAdmin {
     /// Runs a call's `SetRoomFairness` command. The audit log names an unfair room as an unsafe choice.
     async fn set_fairness(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         is_fair: bool,
         command: Command<'_>,
     ) -> Answer<Applied> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let organiser = self.organiser_of(event_id)?;
         let choices = Vec::from_iter((!is_fair).then_some("the waiting room is not fair"));
         let set = Box::pin(self.node.command(event_id, step_key(key, FAIRNESS_STEP), command));
         self.node.choose_unsafely(&organiser, &choices, set).await
     }
 
     /// Refuses high demand if its visitors could not sign in, and so could not join.
-    fn require_buyer_sign_in(&self, event_id: u64) -> Answer<()> {
-        if self.node.dispatcher().sends_sign_ins(&self.node.event_entry(event_id)?.organiser) {
+    fn require_buyer_sign_in(&self, event_id: SaleId) -> Answer<()> {
+        if self.node.dispatcher().sends_sign_ins(&self.organiser_of(event_id)?) {
             return Ok(());
         }
         Err(Problem::bad_request(message!("queue.needs_mail_server")).into())
     }
 
-    /// Refuses a fair room for a real sale in a public shop that could tell no person from a script.
-    fn require_fair_entry(&self, event_id: u64) -> Answer<()> {
+    /// Refuses a fair room for a real sale in a public shop if buyers cannot sign in by email.
+    fn require_fair_entry(&self, event_id: SaleId) -> Answer<()> {
         let entry = self.node.event_entry(event_id)?;
         let is_trial = entry.test_mode || !self.node.providers().has_any_public_shop();
         if is_trial || self.node.dispatcher().sends_sign_ins(&entry.organiser) {
@@ -175,15 +175,16 @@ impl EventAdmin {
 
     pub(crate) async fn set_room(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         settings: QueueSettings,
     ) -> Answer<Applied> {
-        let stored = match (settings.per_minute, settings.max_active) {
-            (Some(_), Some(_)) => None,
-            _ => Some(self.read_queue(event_id).await?),
-        };
-        let (per_minute, max_active) = stored.map_or((None, None), |it| (it.per_minute, it.at_the_desk_max));
+        // A limit that the request omits keeps its value.
+        let (mut per_minute, mut max_active) = (None, None);
+        if settings.per_minute.is_none() || settings.max_active.is_none() {
+            let stored = self.read_queue(event_id).await?;
+            (per_minute, max_active) = (stored.per_minute, stored.at_the_desk_max);
+        }
         let set = Command::SetRoom(SetRoom {
             is_paused: settings.paused,
             is_closed: settings.closed,
@@ -202,7 +203,7 @@ impl EventAdmin {
 
     pub(crate) async fn set_room_options(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         options: QueueOptions,
     ) -> Answer<Applied> {
@@ -225,7 +226,7 @@ impl EventAdmin {
         self.node.command(event_id, key, set_options).await
     }
 
-    pub(crate) async fn move_room(&self, event_id: u64, key: IdempotencyKey, times: MoveQueue) -> Answer<Applied> {
+    pub(crate) async fn move_room(&self, event_id: SaleId, key: IdempotencyKey, times: MoveQueue) -> Answer<Applied> {
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let error = times_error(lobby_at_ms, open_at_ms, self.node.now_ms(), &self.node.zone(event_id));
         let command = Command::MoveRoom { lobby_at_ms, open_at_ms };
@@ -233,7 +234,7 @@ impl EventAdmin {
     }
 
     /// Refuses to open a sale before its waiting room opens, because nobody could buy yet.
-    pub(crate) async fn check_room_is_open(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn check_room_is_open(&self, event_id: SaleId) -> Answer<()> {
         // If the room cannot be read on this node, leave the decision to the sale when it applies the command.
         if let Ok(handle) = self.node.replica(event_id)
             && let Ok(Some(report)) = handle.room().await
@@ -266,14 +267,14 @@ impl EventAdmin {
                     Purpose::Room => TrustPurpose::Room,
                     Purpose::Enqueue => TrustPurpose::Enqueue,
                 };
-                StoredTrust { key, purpose }.to_proto(event_id, partner_id)
+                StoredTrust { key, purpose }.to_proto(event_id.0, partner_id)
             }
-            None => StoredTrust::revocation(event_id, partner_id),
+            None => StoredTrust::revocation(event_id.0, partner_id),
         };
         self.node.change_map(Change::PutTrust(put)).await
     }
 
-    async fn alias_secret(&self, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
+    async fn alias_secret(&self, event_id: SaleId, key: IdempotencyKey) -> Answer<[u8; 32]> {
         self.node.room_secret("onsale aliases of an event", event_id, key).await
     }
 }
@@ -286,7 +287,7 @@ fn no_room() -> Problem {
     Problem::rejected(onsale_core::rejection::Rejection::NoRoom)
 }
 
-fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleHandle) -> Queue {
+fn view(event_id: SaleId, report: &RoomReport, options: RoomOptions, handle: &SaleHandle) -> Queue {
     let RoomReport { room, plan, lanes } = report;
     let (counts, rates) = (room.census, handle.admission_rates());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;

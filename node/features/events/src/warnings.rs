@@ -5,6 +5,7 @@ use std::sync::Arc;
 use onsale_api::call::Answer;
 use onsale_api::responses::Applied;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_prices::lint;
 use onsale_prices::lint::Times;
 use onsale_units::{Message, message};
@@ -21,14 +22,12 @@ impl EventAdmin {
     }
 
     /// Names the tickets that cannot be sold because no gate would admit them.
-    pub(crate) async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<Message>> {
+    pub(crate) async fn entry_warnings(&self, event_id: SaleId) -> Answer<Vec<Message>> {
         const NAMED_MAX: usize = 5;
         let now_ms = self.node.now_ms();
         let replica = self.node.replica(event_id)?;
         let read = self.node.read(&replica, move |sale, _| {
-            let gaps = sale.tickets_without_entry();
-            let is_late = sale.has_entry_only_after_event();
-            (gaps, is_late, sale.entry_misses_event(now_ms))
+            (sale.tickets_without_entry(), sale.has_entry_only_after_event(), sale.entry_misses_event(now_ms))
         });
         let (gaps, is_late, is_missed) = read.await?;
         if is_missed {
@@ -63,16 +62,15 @@ impl EventAdmin {
     }
 
     /// Lints the price list and the policy. This also stores their time zone, so the caller holds the event's lock.
-    pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<Message>> {
+    pub(crate) async fn file_warnings(&self, event_id: SaleId) -> Answer<Vec<Message>> {
         let zone_warnings = self.sync_zone(event_id).await.unwrap_or_default();
         let now_ms = self.node.now_ms();
-        let (prices, policy, times) = self
-            .node
-            .read(&self.node.replica(event_id)?, move |sale, _| {
-                let times = Times { now_ms, starts_ms: sale.event_starts_ms(), ends_ms: sale.event_ends_ms() };
-                (sale.price_list(), Arc::clone(sale.policy()), times)
-            })
-            .await?;
+        let replica = self.node.replica(event_id)?;
+        let read = self.node.read(&replica, move |sale, _| {
+            let times = Times { now_ms, starts_ms: sale.event_starts_ms(), ends_ms: sale.event_ends_ms() };
+            (sale.price_list(), Arc::clone(sale.policy()), times)
+        });
+        let (prices, policy, times) = read.await?;
         let mut all = match &prices {
             Some((_, list)) => self.unused_rule_warnings(event_id, list.source.clone()).await.unwrap_or_default(),
             None => Vec::new(),

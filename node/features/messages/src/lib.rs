@@ -1,4 +1,4 @@
-//! What staff do about messages: mail servers, mailings, previews and undelivered ones. `onsale_delivery` sends them.
+//! The staff's use cases for mail servers, mailings, email previews and undelivered messages.
 
 pub mod mail_probe;
 mod mail_server;

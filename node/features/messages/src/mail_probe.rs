@@ -42,7 +42,7 @@ impl MessageAdmin {
         })
     }
 
-    /// Returns the settings of that server, if there is one.
+    /// Returns the settings of an organiser's default mail server.
     pub fn email_destination(&self, organiser: &str) -> Option<DestinationConfig> {
         Some(self.node.dispatcher().default_route(organiser).ok()?.config.clone())
     }

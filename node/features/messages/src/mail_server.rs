@@ -10,7 +10,7 @@ use onsale_api::operations::messages::mail_server::{GetMailServer, RemoveMailSer
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
 use onsale_core::features::Feature;
-use onsale_delivery::dispatcher::destination::bulk::known_quota;
+use onsale_delivery::dispatcher::destination::bulk::{known_quota, lacks_quota};
 use onsale_engine::master_key::mail_context;
 use onsale_log::v1::PutMailServer;
 use onsale_log::v1::map_change::Change;
@@ -62,10 +62,8 @@ impl MessageAdmin {
     async fn test_mail_server(&self, call: &Call, TestMailServer { query, body: test }: TestMailServer) -> Answer<()> {
         let put = self.stored_mail_server(query.organiser, test.server, &call.caller).await?;
         let (_, adapter) = self.node.dispatcher().open_server(&put).map_err(Problem::bad_request)?;
-        Ok(self
-            .send_test_email(adapter, &put.organiser, &test.to, &test.language, None)
-            .await?
-            .map_err(Problem::from)?)
+        let result = self.send_test_email(adapter, &put.organiser, &test.to, &test.language, None).await?;
+        Ok(result.map_err(Problem::from)?)
     }
 
     /// Returns the settings as they would be stored in the cluster map.
@@ -83,10 +81,8 @@ impl MessageAdmin {
         let old = self.node.map().mail_servers.get(&put.organiser).cloned();
         put.per_day = self.daily_quota(server.per_day, &put, old.as_ref())?;
         if !secret.is_empty() {
-            let master =
-                self.node.shop_master().await.map_err(|reason| {
-                    Problem::new(Reason::Conflict, format!("cannot encrypt the password: {reason}"))
-                })?;
+            let no_key = |reason| Problem::new(Reason::Conflict, format!("cannot encrypt the password: {reason}"));
+            let master = self.node.shop_master().await.map_err(no_key)?;
             let encrypted = master.encrypt_secret(&mail_context(&put), &secret);
             put.encrypted_password = encrypted.ok_or_else(|| internal("cannot encrypt the password"))?.into();
         } else if let Some(old) = old.filter(|old| mail_context(old) == mail_context(&put)) {
@@ -108,21 +104,21 @@ impl MessageAdmin {
     /// Returns whether the configuration or the console has a mail server whose quota is neither set nor known.
     pub fn has_server_without_quota(&self) -> bool {
         let is_unknown = |it: &PutMailServer| known_quota(&format!("smtp://{}", it.host), &it.username).is_none();
-        self.node.parts.settings.destinations.iter().any(onsale_delivery::dispatcher::destination::bulk::lacks_quota)
+        self.node.parts.settings.destinations.iter().any(lacks_quota)
             || self.node.map().mail_servers.values().any(|it| it.per_day.is_none() && is_unknown(it))
     }
 
     /// Returns the quota to store, if the request names one or the provider is new and unknown.
     fn daily_quota(
         &self,
-        asked: Option<u32>,
+        requested: Option<u32>,
         new: &PutMailServer,
         old: Option<&PutMailServer>,
     ) -> Result<Option<u32>, Problem> {
         if let Err(unfinished) = self.node.require_level(Feature::DailyQuotas.level()) {
-            return asked.map_or(Ok(None), |_| Err(unfinished));
+            return requested.map_or(Ok(None), |_| Err(unfinished));
         }
-        Ok(asked.or(match old.filter(|old| old.host == new.host) {
+        Ok(requested.or(match old.filter(|old| old.host == new.host) {
             Some(old) => old.per_day,
             None if known_quota(&format!("smtp://{}", new.host), &new.username).is_some() => None,
             None => Some(defaults::EMAILS_PER_DAY),

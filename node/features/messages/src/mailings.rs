@@ -34,8 +34,7 @@ use onsale_api::time_zone::Zone;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_customers::directory::public_id;
 use onsale_domain::command::Service;
-use onsale_domain::customers::mailings as stored;
-use onsale_domain::customers::mailings::{Audience, GetMailing, Status};
+use onsale_domain::customers::mailings::{self as stored, Audience, GetMailing, Status};
 use onsale_units::message;
 use tokio::time::{Instant, timeout_at};
 
@@ -66,7 +65,7 @@ impl MessageAdmin {
     async fn list_mailings(&self, call: &Call, ListMailings { query }: ListMailings) -> Answer<MailingList> {
         let organiser = self.mailing_owner(&call.caller, query.organiser, query.event)?;
         let skip = query.page.unwrap_or(0);
-        let event = query.event.map(|id| (SaleId(id), self.node.map().series_of(id)));
+        let event = query.event.map(|id| (id, self.node.map().series_of(id.0)));
         let list = stored::ListMailings { event, skip, count: PAGE_MAX + 1 };
         let found = self.node.query_organiser(&organiser, &list).await?;
         Ok(MailingList {
@@ -111,23 +110,16 @@ impl MessageAdmin {
         let mut sample = Recipients::new(self, &organiser, &content).sample().await?;
         sample.person.mail = to.to_owned();
         let limit = "too many emails were sent to staff in the last hour. Try again later";
-        self.node
-            .link_emails
-            .check(organiser.clone(), content.texts.len())
-            .map_err(|_| Problem::new(Reason::Busy, limit))?;
+        let allowed = self.node.link_emails.check(organiser.clone(), content.texts.len());
+        allowed.map_err(|_| Problem::new(Reason::Busy, limit))?;
         let (mut composer, mut sent) = (Composer::new(&self.node, &organiser, &content).await?, 0_u32);
         for text in &content.texts {
             sample.key = u128::from(sent);
             let message = composer.message(&sample.in_language(&text.language));
             let result = timeout_at(deadline, sample.route.send_directly(message, &sample.person)).await;
-            let cause = match &result {
-                Ok(Ok(())) => None,
-                Ok(Err(error)) => Some(error.reason()),
-                Err(_) => Some("the mail server did not answer in time".into()),
-            };
-            if let Some(cause) = cause {
-                return Err(conflict(format!("cannot send the email: {cause}")));
-            }
+            let result = result.map_err(|_| "the mail server did not answer in time".to_owned());
+            let result = result.and_then(|it| it.map_err(|error| error.reason()));
+            result.map_err(|cause| conflict(format!("cannot send the email: {cause}")))?;
             sent += 1;
         }
         Ok(MailingTestResult { sent })
@@ -155,7 +147,7 @@ impl MessageAdmin {
         self.node.run_for_organiser(&organiser, key, command).await?;
         if !events.is_empty() {
             let command = Service::CheckMailing { id: key.0, events };
-            self.node.run_for_organiser(&organiser, IdempotencyKey(0), command).await?;
+            self.node.run_for_organiser(&organiser, IdempotencyKey::NONE, command).await?;
         }
         self.read_mailing(&organiser, key.0).await
     }
@@ -206,7 +198,7 @@ impl MessageAdmin {
     }
 
     /// Returns the event's organiser, or else the one that is named, the key's, or the only one.
-    fn mailing_owner(&self, caller: &Caller, name: Option<String>, event: Option<u64>) -> Result<String, Problem> {
+    fn mailing_owner(&self, caller: &Caller, name: Option<String>, event: Option<SaleId>) -> Result<String, Problem> {
         let name = onsale_admin::caller::organiser(name, caller)?;
         if let Some(id) = event {
             let owner = self.node.event_entry(id)?.organiser;
@@ -218,7 +210,7 @@ impl MessageAdmin {
         Ok(name.or(only.cloned()).unwrap_or_default())
     }
 
-    fn mailing_zone(&self, organiser: &str, event: Option<u64>) -> Zone {
+    fn mailing_zone(&self, organiser: &str, event: Option<SaleId>) -> Zone {
         let map = self.node.map();
         let mut own = map.sales.values().rev().filter(|it| it.organiser == organiser);
         event.map(|id| self.node.zone(id)).or_else(|| own.find_map(|it| self.node.zone_of(it))).unwrap_or_default()
@@ -229,17 +221,17 @@ impl MessageAdmin {
         let mut audience = MailingAudience { organiser: Some(organiser.to_owned()), ..MailingAudience::default() };
         let kind = match &content.audience {
             Audience::Holders { event, series, filter } => {
-                audience.event_id = Some(event.0);
+                audience.event_id = Some(*event);
                 audience.whole_series = series.is_some();
                 audience.upcoming_only = filter.is_upcoming;
-                audience.day = filter.day_ms.map(|it| self.node.zone(event.0).civil(it.0 as i64).date().to_string());
+                audience.day = filter.day_ms.map(|it| self.node.zone(*event).civil(it.0 as i64).date().to_string());
                 audience.section = filter.section;
                 audience.ticket_type.clone_from(&filter.ticket_type);
                 if content.is_reminder() { "reminder" } else { "message" }
             }
             Audience::Subscribers { tag } => {
                 audience.subscribers = true;
-                audience.tag = tag.as_ref().map(|it| it.1.clone());
+                audience.tag = tag.as_ref().map(|(_, name)| name.clone());
                 "campaign"
             }
         };
@@ -280,9 +272,9 @@ impl MessageAdmin {
 }
 
 /// Returns an actor's replica if this node leads it, and no takeover is in progress.
-fn led_replica(node: &LocalNode, actor: u64) -> Option<SaleHandle> {
+fn led_replica(node: &LocalNode, actor: SaleId) -> Option<SaleHandle> {
     let cluster = &node.parts.cluster;
-    node.router().assigned_actor(SaleId(actor)).filter(|it| {
+    node.router().assigned_actor(actor).filter(|it| {
         cluster.leader(it.group()) == Some(cluster.node_id()) && cluster.takeover_term() == node.map().fencing.term
     })
 }

@@ -5,7 +5,7 @@ use onsale_api::call::Answer;
 use onsale_api::operations::messages::partners::{ListPartnerWebhooks, RemovePartnerWebhook};
 use onsale_api::partner_webhooks::{PartnerWebhook, PartnerWebhookList};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::timestamp;
+use onsale_api::text::time_text;
 use onsale_log::v1::map_change::Change;
 
 use crate::MessageAdmin;
@@ -18,17 +18,16 @@ pub(crate) fn routes(routes: &mut Routes<'_, MessageAdmin>) {
 impl MessageAdmin {
     async fn list_partner_webhooks(&self, _: &Call, _: ListPartnerWebhooks) -> Answer<PartnerWebhookList> {
         let map = self.node.map();
-        let mut webhooks = Vec::from_iter(map.webhooks.values().map(|it| {
-            let progress = it.progress.clone().unwrap_or_default();
+        let mut webhooks = Vec::from_iter(map.webhooks.values().map(|webhook| {
+            let progress = webhook.progress.clone().unwrap_or_default();
             PartnerWebhook {
-                webhook_id: it.id.clone(),
-                partner_id: it.partner_id,
-                organiser: Some(it.organiser.clone()).filter(|name| !name.is_empty()),
-                key_id: it.key_id.clone(),
-                origin: Vec::from_iter(it.url.split(['/', '?', '#']).take(3)).join("/"),
-                paused: it.is_paused || !map.has_key_of(it),
-                delivered_at: (progress.delivered_at_ms > 0)
-                    .then(|| timestamp::format(progress.delivered_at_ms as i64)),
+                webhook_id: webhook.id.clone(),
+                partner_id: webhook.partner_id,
+                organiser: Some(webhook.organiser.clone()).filter(|name| !name.is_empty()),
+                key_id: webhook.key_id.clone(),
+                origin: Vec::from_iter(webhook.url.split(['/', '?', '#']).take(3)).join("/"),
+                paused: webhook.is_paused || !map.has_key_of(webhook),
+                delivered_at: (progress.delivered_at_ms > 0).then(|| time_text(progress.delivered_at_ms)),
                 failure_count: progress.failure_count,
                 error: Some(progress.error).filter(|error| !error.is_empty()),
             }

@@ -12,9 +12,8 @@ use onsale_api::operation::Reply;
 use onsale_api::operations::messages::emails::{GetEmailPart, ListEmails};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{EmailList, EmailSummary};
-use onsale_api::text::id_text;
-use onsale_api::timestamp;
-use onsale_core::ids::IdempotencyKey;
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_delivery::context::{RenderContext, SaleFacts};
 use onsale_delivery::dispatcher::mail_servers::STORED_SERVER;
 use onsale_delivery::dispatcher::serves;
@@ -40,8 +39,7 @@ impl MessageAdmin {
         let (emails, unread) =
             self.render_emails(&call.caller, event_id, call.key, 0..end, |summary, _| summary).await?;
         let read = self.node.query(event_id, |sale, _| {
-            let chosen = sale.policy().destinations.clone();
-            (sale.after_sale_header().uses_default_email(), chosen)
+            (sale.after_sale_header().uses_default_email(), sale.policy().destinations.clone())
         });
         let (uses_default, chosen) = read.await?;
         let organiser = self.node.event_entry(event_id)?.organiser;
@@ -91,7 +89,7 @@ impl MessageAdmin {
     async fn render_emails<T: Send + 'static>(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         mut entries: Range<u32>,
         extract: impl Fn(EmailSummary, Email) -> T + Send + 'static,
@@ -132,8 +130,7 @@ impl MessageAdmin {
         let router = Arc::clone(self.node.router());
         let render = move || -> Result<Vec<T>, Problem> {
             let _permit = permit;
-            let context = RenderContext::new(&resources, &map, &event, facts, seats);
-            let context = context.with_logo(Some(&cluster));
+            let context = RenderContext::new(&resources, &map, &event, facts, seats).with_logo(Some(&cluster));
             let destination = DestinationConfig { carries: PayloadKind::Email, ..Default::default() };
             let mut results = Vec::new();
             for mut draft in drafts {
@@ -144,7 +141,7 @@ impl MessageAdmin {
                 let email = notice.email();
                 let summary = EmailSummary {
                     sequence: draft.sequence,
-                    at: timestamp::format(message.at_ms as i64),
+                    at: time_text(message.at_ms),
                     order_id: draft.order().map(|order| id_text(order.0)),
                     to: notice.to,
                     subject: email.subject.clone(),

@@ -12,13 +12,12 @@ use onsale_api::operations::messages::undelivered::{
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, SelectMessages};
-use onsale_api::responses::{Applied, PostReport};
-use onsale_api::text::id_text;
-use onsale_api::{responses, timestamp};
+use onsale_api::responses::{self, Applied, PostReport};
+use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
-use onsale_delivery::dispatcher::NO_SERVER;
+use onsale_delivery::dispatcher::{NO_SERVER, backlog};
 use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::{OutboxTopic, RETRYING_MAX, SlowPaymentStage, UndeliveredMessage};
 use onsale_domain::orders::vault::Envelope;
@@ -54,24 +53,23 @@ impl MessageAdmin {
     }
 
     /// Enables emails to buyers for a new event. Its policy can turn them off.
-    pub fn start_default_email(&self, event_id: u64) -> BoxFuture<'_, Answer<()>> {
-        Box::pin(async move {
-            self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?).await?;
-            Ok(())
-        })
+    pub fn start_default_email(&self, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
+        Box::pin(
+            async move { self.set_default_email(event_id, self.default_email(event_id, NO_SERVER)?).await.map(drop) },
+        )
     }
 
-    async fn set_default_email(&self, event_id: u64, destination: String) -> Answer<Applied> {
-        self.node.run_service(event_id, IdempotencyKey(0), Service::SetDefaultEmail { destination }).await
+    async fn set_default_email(&self, event_id: SaleId, destination: String) -> Answer<Applied> {
+        self.node.run_service(event_id, IdempotencyKey::NONE, Service::SetDefaultEmail { destination }).await
     }
 
-    fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
+    fn default_email(&self, event_id: SaleId, current: &str) -> Answer<String> {
         let organiser = self.node.event_entry(event_id)?.organiser;
         Ok(self.node.dispatcher().default_email(&organiser, current).to_owned())
     }
 
     /// Returns the server that has been configured for an event since its last message, if any.
-    async fn new_default_email(&self, event_id: u64) -> Answer<Option<String>> {
+    async fn new_default_email(&self, event_id: SaleId) -> Answer<Option<String>> {
         let read = self.node.query(event_id, |sale, _| {
             (sale.after_sale_header().uses_default_email()).then(|| sale.after_sale_header().default_email.clone())
         });
@@ -80,12 +78,10 @@ impl MessageAdmin {
     }
 
     /// Stores a new default destination in the sale, so that commands can use the name that the report shows.
-    async fn sync_default_email(&self, event_id: u64) -> Answer<()> {
+    async fn sync_default_email(&self, event_id: SaleId) -> Answer<()> {
         if let Some(destination) = self.new_default_email(event_id).await? {
             let busy = || Problem::new(Reason::Busy, "the event's emails are passing to a new mail server. Try again");
-            onsale_delivery::dispatcher::backlog::rewind(&self.node.fresh_replica(event_id).await?)
-                .await
-                .ok_or_else(busy)?;
+            backlog::rewind(&self.node.fresh_replica(event_id).await?).await.ok_or_else(busy)?;
             self.set_default_email(event_id, destination).await?;
         }
         Ok(())
@@ -101,7 +97,7 @@ impl MessageAdmin {
         let shows_orders = call.caller.role.may(Right::ReadOrders) && !call.caller.role.is_clerk();
         let new_default = self.new_default_email(event_id).await?;
         let read = self.node.query(event_id, |sale, _| {
-            // The outbox is the event's list of messages to send. Each destination has its own position in that list.
+            // Each destination has its own position in the outbox.
             let positions = sale.after_sale_header().positions.iter().map(|position| {
                 let oldest = sale.outbox_entry(position.oldest_waiting());
                 (position.clone(), sale.failed_messages(position), oldest)
@@ -118,10 +114,8 @@ impl MessageAdmin {
                 destination: name.clone(),
                 is_default,
                 through: position.next,
-
-                // With 10 entries, `next` at 7 and 2 earlier messages to retry, 3 + 2 are waiting.
                 waiting: entries.saturating_sub(position.next) + position.retrying.len() as u32,
-                waiting_since: oldest.map(|entry| timestamp::format(entry.at_ms as i64)),
+                waiting_since: oldest.map(|entry| time_text(entry.at_ms)),
                 failed: position.failed_count(),
                 set_aside: Vec::from_iter(failed.iter().map(|message| message.sequence)),
                 last_trouble: has_error.then(|| self.node.dispatcher().last_error(name, event_id)),
@@ -136,7 +130,7 @@ impl MessageAdmin {
                     order_id: message.order.filter(|_| shows_orders).map(|order| id_text(order.0)),
                     state: if is_retried { "retrying" } else { "failed" }.into(),
                     attempts: message.attempts.max(1),
-                    next_attempt: due_ms.map(|due_ms| timestamp::format(due_ms as i64)),
+                    next_attempt: due_ms.map(time_text),
                     cause: message.cause.as_str().into(),
                     has_address,
                 }
@@ -162,7 +156,7 @@ impl MessageAdmin {
     /// Resends or dismisses messages. `to` first replaces the recipient's email address or phone number.
     async fn resolve_messages(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         mut resolution: Resolution,
         SelectMessages { sequence, all, to }: SelectMessages,
@@ -213,7 +207,7 @@ impl MessageAdmin {
     }
 
     /// Moves the purchase of a buyer's undelivered email to a corrected address.
-    async fn move_purchase_of(&self, event_id: u64, message: &UndeliveredMessage, to: &str) -> Answer<()> {
+    async fn move_purchase_of(&self, event_id: SaleId, message: &UndeliveredMessage, to: &str) -> Answer<()> {
         let (sequence, order) = (message.sequence, message.order);
         let read = self.node.query(event_id, move |sale, _| {
             let entry = sale.outbox_entry(sequence - 1)?;
@@ -222,7 +216,8 @@ impl MessageAdmin {
             sale.contact_entry(order).map(|_| (order, entry.topic))
         });
         if let Some((order, topic)) = read.await? {
-            // An address that did not get the first email has no codes or links, and the resent one changes its order.
+            // If the first email failed, the old address has no codes to revoke. Resending corrects this order itself,
+            // so its command, which is the last, is dropped.
             let is_first = matches!(
                 topic,
                 OutboxTopic::Addressed { .. } | OutboxTopic::SlowPayment { stage: SlowPaymentStage::Started, .. }
@@ -231,14 +226,14 @@ impl MessageAdmin {
             if is_first {
                 commands.pop();
             }
-            onsale_customers::contacts::send_in_order(&self.node, IdempotencyKey(0), commands).await?;
+            onsale_customers::contacts::send_in_order(&self.node, IdempotencyKey::NONE, commands).await?;
         }
         Ok(())
     }
 
     async fn corrected_contact(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         destination: &str,
         message: UndeliveredMessage,
         to: &str,

@@ -14,6 +14,7 @@ use onsale_api::operation::Reply;
 use onsale_api::operations::money::accounting::{GetAccountingReport, GetRevenue, RevenueQuery};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::timeline::in_any_zone;
@@ -61,7 +62,7 @@ impl MoneyAdmin {
     async fn fetch_revenue(
         &self,
         call: &Call,
-        event_id: u64,
+        event_id: SaleId,
         period: &LocalPeriod,
         organiser: Option<&str>,
     ) -> Result<DailyRevenue, Problem> {
@@ -92,8 +93,8 @@ impl MoneyAdmin {
     ) -> Answer<(Accounting, Vec<EventFacts>, LocalPeriod)> {
         let (own, mut period) = (caller.organiser.as_deref(), query.period());
         let period_ms = in_any_zone(period.at(&Zone::default())?);
-        let selected = query.events()?;
-        for &id in selected.iter().flatten().chain(&query.series) {
+        let (selected, series_member) = (query.events()?, query.series.map(SaleId));
+        for &id in selected.iter().flatten().chain(&series_member) {
             let entry = self.node.event_entry(id)?;
             if entry.state == SaleState::Reserved || own.is_some_and(|it| !entry.has_belonged_to(it)) {
                 return Err(Problem::unknown_event(id).into());
@@ -116,9 +117,9 @@ impl MoneyAdmin {
             ))
             .into());
         }
-        if let Some(member) = query.series {
+        if let Some(member) = series_member {
             let series = self.node.series(caller, member)?.events;
-            entries.retain(|entry| series.iter().any(|event| event.event_id == entry.sale_id));
+            entries.retain(|entry| series.iter().any(|event| event.event_id.0 == entry.sale_id));
         }
         entries.retain(|entry| entry.test_mode == query.test_mode);
         if let Some(organiser) = &query.organiser {
@@ -127,9 +128,10 @@ impl MoneyAdmin {
 
         // On a performance basis, the period selects events by their start, and all of their revenue counts.
         let start_period = (query.basis == Some(AccountingBasis::Performance)).then(|| std::mem::take(&mut period));
-        let (start_period, mut events) = (start_period.unwrap_or_default(), Vec::new());
+        let start_period = start_period.unwrap_or_default();
         // An event without a start time (0) cannot be placed before the end of a period.
         entries.retain(|entry| entry.starts_at_ms != 0 || start_period.until.is_none());
+        let mut events = Vec::new();
         for entry in entries {
             let start_ms = entry.starts_at_ms.max(0) as u64;
             let starts = self.node.period_parts(&entry, &start_period, None)?;
@@ -138,7 +140,7 @@ impl MoneyAdmin {
                 && let Some((_, zone)) = parts.into_iter().next()
             {
                 events.push(EventFacts {
-                    event_id: entry.sale_id,
+                    event_id: SaleId(entry.sale_id),
                     name: entry.name,
                     starts_at_ms: entry.starts_at_ms,
                     zone,
@@ -151,12 +153,11 @@ impl MoneyAdmin {
         Ok((report, events, period))
     }
 
-    /// Sums an event's revenue by day, a page at a time. An archived event stays archived: it is loaded for a single
-    /// unpaged read, and only if it was active in the period.
-    /// With an `organiser`, it counts only the times at which the event was theirs.
+    /// Sums an event's revenue by day, a page at a time. With an `organiser`, it counts only the times at which
+    /// the event was theirs.
     async fn daily_revenue(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         period: &LocalPeriod,
         organiser: Option<&str>,
     ) -> Answer<DailyRevenue> {
@@ -176,7 +177,7 @@ impl MoneyAdmin {
             let step = move |sale: &Sale, _: u64| Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk));
             let read = replica.read_or_cached(step, if_archived).await;
             match read.map_err(|failure| self.node.read_failed(failure))? {
-                Some((is_complete, finished)) if is_complete => return Ok(finished.finish()),
+                Some((is_complete, walk)) if is_complete => return Ok(walk.finish()),
                 Some((_, unfinished)) => walk = unfinished,
                 None => return Ok(DailyRevenue::default()),
             }

@@ -1,4 +1,5 @@
-//! Reads and changes an organiser's bank book, and waits until its events have counted the money.
+//! Reads and changes an organiser's *bank book*: the bookings on its bank account, each with the *shares* of its money
+//! that are assigned to orders. The organiser's actor sends each share to the order's event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,7 +73,7 @@ pub(crate) fn organisers(node: &LocalNode, caller: &Caller) -> BTreeSet<String> 
 }
 
 impl<'a> Book<'a> {
-    pub async fn of_event(node: &'a LocalNode, event_id: u64) -> Answer<Self> {
+    pub async fn of_event(node: &'a LocalNode, event_id: SaleId) -> Answer<Self> {
         let is_test = node.query(event_id, |sale, _| sale.rules().test_mode).await?;
         Ok(Book { node, organiser: node.event_entry(event_id)?.organiser, is_stored: !is_test, is_dry_run: false })
     }
@@ -80,8 +81,10 @@ impl<'a> Book<'a> {
     /// Opens the book of the named organiser, or else the only one. The empty name stands for the events that have none.
     pub fn of_organiser(node: &'a LocalNode, name: Option<String>, caller: &Caller) -> Answer<Self> {
         let mut all = organisers(node, caller);
+        let reason = "organiser: name the organiser whose events use this bank account. For events without one, give an \
+                      empty name";
         let organiser = match onsale_admin::caller::organiser(name, caller)? {
-            Some(name) if all.contains(&name) => Some(name),
+            Some(name) if all.contains(&name) => name,
             Some(name) => {
                 let names = Vec::from_iter(all.iter().map(|it| format!("{it:?}"))).join(", ");
                 let advice = if all.is_empty() {
@@ -91,24 +94,16 @@ impl<'a> Book<'a> {
                 };
                 return Err(Problem::bad_request(format!("organiser: none is named {name:?}. {advice}")).into());
             }
-            None => all.pop_first().filter(|_| all.is_empty()),
+            None => all.pop_first().filter(|_| all.is_empty()).ok_or_else(|| Problem::bad_request(reason))?,
         };
-        let reason = "organiser: name the organiser whose events use this bank account. For events without one, give an \
-                      empty name";
-        Ok(Book {
-            node,
-            organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?,
-            is_stored: true,
-            is_dry_run: false,
-        })
+        Ok(Book { node, organiser, is_stored: true, is_dry_run: false })
     }
 
     async fn query_event(&self, event: SaleId, query: GetTransfers) -> Answer<Vec<(EventOrder, Transfer)>> {
         let result = if self.is_stored {
-            let read = onsale_engine::exchanges::read(&**self.node.router(), event, query);
-            read.boxed().await.map_err(|failure| Problem::failed(failure, 0))?
+            self.node.try_event_query(event, query).boxed().await?
         } else {
-            self.node.query(event.0, move |sale, now_ms| query.run(sale, now_ms)).await?
+            self.node.query(event, move |sale, now_ms| query.run(sale, now_ms)).await?
         };
         let (is_test, transfers) = result.map_err(Problem::rejected)?;
         let real = transfers.into_iter().filter(|_| !(is_test && self.is_stored));
@@ -118,7 +113,7 @@ impl<'a> Book<'a> {
     pub(crate) async fn transfers_in(&self, event: SaleId) -> Answer<Transfers> {
         let mut all = Transfers::new();
         loop {
-            let (after, limit) = (all.keys().next_back().map(|it| it.1), ITEMS_PER_QUERY as u32);
+            let (after, limit) = (all.keys().next_back().map(|(_, order)| *order), ITEMS_PER_QUERY as u32);
             let page = self.query_event(event, GetTransfers::Page { after, limit }).await?;
             let is_last = page.len() < ITEMS_PER_QUERY;
             all.extend(page);
@@ -129,7 +124,7 @@ impl<'a> Book<'a> {
     }
 
     /// Returns the transfers of the organiser's events other than `known`, and the events that did not answer.
-    pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<u64>) {
+    pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<SaleId>) {
         let mut events = events_by_organiser(&self.node.map()).remove(&self.organiser).unwrap_or_default();
         events.retain(|it| self.is_stored && Some(*it) != known);
         let reads = Vec::from_iter(events.iter().map(|it| self.recent_transfers(*it).boxed()));
@@ -138,15 +133,16 @@ impl<'a> Book<'a> {
         for (event, result) in events.into_iter().zip(results) {
             match result {
                 Ok(transfers) => all.extend(transfers),
-                Err(_) => unread.push(event.0),
+                Err(_) => unread.push(event),
             }
         }
         (all, unread)
     }
 
+    /// Skips an event that is old and archived.
     async fn recent_transfers(&self, event: SaleId) -> Answer<Transfers> {
-        if self.node.event_entry(event.0)?.starts_at_ms < self.node.now_ms() as i64 - LATE_MONEY_MS
-            && let Ok(replica) = self.node.replica(event.0)
+        if self.node.event_entry(event)?.starts_at_ms < self.node.now_ms() as i64 - LATE_MONEY_MS
+            && let Ok(replica) = self.node.replica(event)
             && let Ok(true) = replica.read_or_cached(|_: &Sale, _| false, |_: &ArchiveSummary| Some(true)).await
         {
             return Ok(Transfers::new());
@@ -160,7 +156,7 @@ impl<'a> Book<'a> {
         for (event, order) in orders {
             by_event.entry(event).or_default().push(order);
         }
-        by_event.retain(|event, _| self.node.check_event_owner(event.0, &self.organiser).is_ok());
+        by_event.retain(|event, _| self.node.check_event_owner(*event, &self.organiser).is_ok());
         let mut all = Transfers::new();
         for (event, orders) in by_event {
             for chunk in orders.chunks(ITEMS_PER_QUERY) {
@@ -177,8 +173,8 @@ impl<'a> Book<'a> {
         self.node.query_organiser(&self.organiser, &query).boxed().await
     }
 
-    /// Applies an edit to the bookings with these keys, again if another node was faster. Returns the bookings that it
-    /// names, and the shares that were sent to events. `texts` are the payers' texts of those bookings.
+    /// Applies an edit to the bookings with these keys, and retries if another node changed the book first. Returns the
+    /// bookings that the edit selects, and the shares sent to events. `texts` has the payer's text of each.
     pub async fn update(
         &self,
         keys: BTreeSet<u64>,
@@ -186,7 +182,7 @@ impl<'a> Book<'a> {
         edit: Edit,
         texts: &[String],
     ) -> Answer<(Vec<Option<Booking>>, Vec<Share>)> {
-        let guard = self.node.event_locks.lock(SaleId::of_organiser(&self.organiser, 0).0).await;
+        let guard = self.node.event_locks.lock(SaleId::of_organiser(&self.organiser)).await;
         let keys = Vec::from_iter(keys);
         'attempts: for attempt in 0..ATTEMPTS {
             sleep(Duration::from_millis(20) * attempt).await;
@@ -204,22 +200,22 @@ impl<'a> Book<'a> {
             let (version, edit, known) = (excerpt.version, Arc::clone(&edit), Arc::clone(transfers));
             let drafted = blocking(move || {
                 let mut draft = Draft::new(excerpt, &known);
-                let named = edit(&mut draft)?.into_iter().map(|it| Some(draft.get(it?).clone()));
-                Ok::<_, Message>((Vec::from_iter(named), draft.changes()))
+                let selected = edit(&mut draft)?.into_iter().map(|it| Some(draft.get(it?).clone()));
+                Ok::<_, Message>((Vec::from_iter(selected), draft.changes()))
             });
-            let (named, changes) = drafted.await?.map_err(|it| Problem::new(Reason::Conflict, it))?;
+            let (selected, changes) = drafted.await?.map_err(|it| Problem::new(Reason::Conflict, it))?;
             if self.is_dry_run {
-                return Ok((named, Vec::new()));
+                return Ok((selected, Vec::new()));
             }
-            let mut open = BTreeMap::new();
-            for (booking, text) in named.iter().zip(texts) {
-                open.extend(booking.as_ref().filter(|it| it.reason().is_some()).map(|it| (it.id, text.clone())));
+            let mut open_texts = BTreeMap::new();
+            for (booking, text) in selected.iter().zip(texts) {
+                if let Some(open) = booking.as_ref().filter(|it| it.reason().is_some()) {
+                    open_texts.insert(open.id, text.clone());
+                }
             }
             self.reopen_expired(&changes, transfers).boxed().await?;
-            match self.write(version, &changes, open).boxed().await {
-                Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => {
-                    continue;
-                }
+            match self.write(version, &changes, open_texts).boxed().await {
+                Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => continue,
                 result => result?,
             }
             let mut sent = Vec::from_iter(changes.iter().flat_map(|it| it.counted_shares()).cloned());
@@ -227,7 +223,7 @@ impl<'a> Book<'a> {
             // The events are awaited without the lock.
             drop(guard);
             self.wait_for(&sent).await?;
-            return Ok((named, sent));
+            return Ok((selected, sent));
         }
         let reason = "others are changing the bank book. Try again: nothing is recorded twice";
         Err(Problem::new(Reason::Busy, reason).into())
@@ -253,10 +249,11 @@ impl<'a> Book<'a> {
     }
 
     async fn reopen(&self, (first, order): EventOrder, others: Vec<SaleId>, bookings: Vec<(u32, i64)>) -> Answer<()> {
+        // The command has two steps: the first awaits the transfer again, and the second reserves its gift card.
         let events = Vec::from_iter([first].into_iter().chain(others).flat_map(|event| [event; 2]));
         for event in events {
             let command = Service::ReopenTransfer { order, bookings: bookings.clone() };
-            match self.node.run_service(event.0, IdempotencyKey(0), command).await {
+            match self.node.run_service(event, IdempotencyKey::NONE, command).await {
                 Ok(_) => {}
                 // The money is late, or something that it paid for is gone. It is then owed back.
                 Err(Refusal::Problem(problem)) if problem.status < 500 => break,
@@ -275,21 +272,21 @@ impl<'a> Book<'a> {
                     by_order.entry(share.order).or_default().push((share.name.clone(), money));
                 }
             }
-            let work = Vec::from_iter(by_order.into_iter().map(|it| self.record_in_event(it.0, it.1).boxed()));
+            let work = Vec::from_iter(by_order.into_iter().map(|(order, it)| self.record_in_event(order, it).boxed()));
             return stream::iter(work).buffered(CALLS_AT_ONCE).try_collect().await;
         }
         // Without the master key, the list has no texts.
         let master = if texts.is_empty() { None } else { self.node.shop_master().await.ok() };
-        let actor = SaleId::of_organiser(&self.organiser, 0);
+        let actor = SaleId::of_organiser(&self.organiser);
         let mut encrypt = |id: u128| {
             let payer = Person { name: texts.remove(&id)?, ..Person::default() };
-            let envelope = master.as_ref()?.encrypt_person(actor.0, PartnerId(0), &payer).ok()?;
+            let envelope = master.as_ref()?.encrypt_person(actor, PartnerId(0), &payer).ok()?;
             Some((id, Arc::new(Envelope { fingerprint: 0, tags: Tags::default(), ..envelope })))
         };
         for chunk in changes.chunks(BOOKINGS_PER_COMMAND) {
             let texts = Texts::from_iter(chunk.iter().filter_map(|it| encrypt(it.id)));
             let command = Service::WriteBookings { version, bookings: chunk.to_vec(), texts };
-            self.node.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
+            self.node.run_for_organiser(&self.organiser, IdempotencyKey::NONE, command).await?;
             version += 1;
         }
         Ok(())
@@ -303,7 +300,7 @@ impl<'a> Book<'a> {
             };
             let command = Command::RecordCharge { order, charge: charge.into(), money, is_open: true };
             // The name already makes the command idempotent, so it needs no key.
-            match self.node.command(event.0, IdempotencyKey(0), command).await {
+            match self.node.command(event, IdempotencyKey::NONE, command).await {
                 Ok(_) => {}
                 // An order that takes no more bookings must not block the others. The caller sees what is missing.
                 Err(Refusal::Problem(problem)) if problem.status < 500 => {}
@@ -316,8 +313,8 @@ impl<'a> Book<'a> {
     /// Waits a while for the events to count these shares. Each event gets them in order.
     async fn wait_for(&self, sent: &[Share]) -> Answer<()> {
         let deadline = Instant::now() + DELIVERY_TIMEOUT;
-        let last = BTreeMap::from_iter(sent.iter().map(|it| (it.order.0, it.clone())));
-        for share in last.into_values() {
+        let last_by_event = BTreeMap::from_iter(sent.iter().map(|it| (it.order.0, it.clone())));
+        for share in last_by_event.into_values() {
             while self.is_stored && Instant::now() < deadline {
                 let transfers = self.transfers_of(vec![share.order]).await?;
                 if transfers.values().all(|it| it.has(&share.name)) {

@@ -1,4 +1,4 @@
-//! Lists the bookings in an organiser's bank book, and decides the open ones.
+//! Lists the bookings in an organiser's bank book. Staff decide the *open* ones, whose money no order has taken.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -65,12 +65,8 @@ impl MoneyAdmin {
         DecideBankBooking { booking_id: Id(id), body: request }: DecideBankBooking,
     ) -> Answer<BankBooking> {
         let book = Book::of_organiser(&self.node, request.organiser.clone(), &call.caller)?;
-        let unknown = || {
-            Problem::new(
-                problem::Reason::UnknownPath,
-                "the organiser has no such booking. List the bookings for their IDs",
-            )
-        };
+        let reason = "the organiser has no such booking. List the bookings for their IDs";
+        let unknown = || Problem::new(problem::Reason::UnknownPath, reason);
         let mut keys = BTreeSet::from([Key::Id { id }.digest()]);
         let by_id = ReadBook::Keys { keys: Vec::from_iter(keys.clone()) };
         let booking = book.read(by_id).await?.bookings.pop().ok_or_else(unknown)?;
@@ -106,12 +102,12 @@ impl MoneyAdmin {
         let read = client.query(&organiser, &query, Freshness::Any);
         let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read).await.ok()?.ok()?;
         let map = self.node.map();
-        let named = excerpt.bookings.first()?.orders.iter().filter_map(|it| map.sales.get(&it.0.0));
-        let event = named.chain(map.sales.values().rev()).find(|it| it.organiser == organiser)?;
+        let events = excerpt.bookings.first()?.orders.iter().filter_map(|(event, _)| map.sales.get(&event.0));
+        let event = events.chain(map.sales.values().rev()).find(|it| it.organiser == organiser)?;
         Some(Matter {
             what: "bank_bookings",
             count: excerpt.open_count.into(),
-            event_id: event.sale_id,
+            event_id: SaleId(event.sale_id),
             name: event.name.clone(),
             starts_at: self.node.view(event).starts_at_local,
         })
@@ -122,7 +118,7 @@ fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, P
     use BookingAction::*;
     let refuse = |reason: &str| Err(Problem::bad_request(reason));
     let order = match (request.event_id, &request.order_id) {
-        (Some(event), Some(order)) => Some((SaleId(event), OrderId(onsale_api::requests::id("order_id", order)?))),
+        (Some(event), Some(order)) => Some((event, OrderId(onsale_api::requests::id("order_id", order)?))),
         (None, None) => None,
         _ => return refuse("event_id and order_id: give both or neither"),
     };
@@ -146,7 +142,7 @@ async fn views(book: &Book<'_>, caller: &Caller, bookings: &[Arc<Booking>], text
     let transfers = book.transfers_of(orders).await.unwrap_or_default();
     let has_texts = caller.role.may(Right::Refund) && !texts.is_empty();
     let master = has_texts.then(|| book.node.router().master_file().open().ok()).flatten();
-    let (map, actor) = (book.node.map(), SaleId::of_organiser(&book.organiser, 0));
+    let (map, actor) = (book.node.map(), SaleId::of_organiser(&book.organiser));
     let view = |booking: &Arc<Booking>| {
         let mut shares = BTreeMap::from_iter(booking.orders.iter().map(|it| (*it, 0)));
         for share in &booking.shares {
@@ -155,7 +151,7 @@ async fn views(book: &Book<'_>, caller: &Caller, bookings: &[Arc<Booking>], text
         let orders = shares.into_iter().map(|((event, order), amount)| {
             let entry = map.sales.get(&event.0).filter(|it| it.organiser == book.organiser);
             BookingOrder {
-                event_id: event.0,
+                event_id: event,
                 event_name: entry.map(|it| it.name.clone()).unwrap_or_default(),
                 order_id: id_text(order.0),
                 reference: transfers.get(&(event, order)).map(|it| it.reference.clone()).unwrap_or_default(),
@@ -163,7 +159,7 @@ async fn views(book: &Book<'_>, caller: &Caller, bookings: &[Arc<Booking>], text
             }
         });
         let mut ids = booking.sources.iter().map(|it| &it.bank_id);
-        let text = master.as_ref().and_then(|it| Some(it.decrypt_person(actor.0, texts.get(&booking.id)?).ok()?.name));
+        let text = master.as_ref().and_then(|it| Some(it.decrypt_person(actor, texts.get(&booking.id)?).ok()?.name));
         BankBooking {
             booking_id: id_text(booking.id),
             account: booking.account.clone(),

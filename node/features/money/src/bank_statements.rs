@@ -1,5 +1,5 @@
 //! Adds an uploaded bank statement to the organiser's bank book, and reports what each line did. The file is not
-//! stored. Only the texts of open bookings are, encrypted.
+//! stored, except for the encrypted texts of the bookings that staff must decide.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use tokio::sync::Semaphore;
 use crate::MoneyAdmin;
 use crate::bank_book::{Book, Edit, decimals, is_in_future};
 
-/// The code for no currency.
+/// From ISO 4217.
 const NO_CURRENCY: &str = "XXX";
 
 /// Bounds the memory for unpacked statements.
@@ -47,7 +47,7 @@ impl MoneyAdmin {
         UploadEventStatement { event_id, query: options, file }: UploadEventStatement,
     ) -> Answer<StatementResult> {
         let book = Book::of_event(&self.node, event_id).await?;
-        add_to_book(book, Some(SaleId(event_id)), options, file).boxed().await
+        add_to_book(book, Some(event_id), options, file).boxed().await
     }
 
     async fn upload_bank_statement(
@@ -73,8 +73,8 @@ async fn add_to_book(
     }
     let before = Arc::new(transfers);
     let (found, mut lines, reading) = read(&book, event, &options, file, &before).await?;
-    let only = event.filter(|_| !options.all_events);
-    let mut kept = Vec::new();
+    let only_event = event.filter(|_| !options.all_events);
+    let mut accepted = Vec::new();
     for mut line in found {
         // The currency may only have been assumed from this event.
         let is_foreign = event.is_some_and(|it| line.is_for_other_events(it))
@@ -87,23 +87,23 @@ async fn add_to_book(
         } else if !(-AMOUNT_MAX..=AMOUNT_MAX).contains(&line.row.amount) {
             lines.push(plain_line(&line.row, LineOutcome::Unreadable, "the amount is too large. Check its column"));
         } else {
-            if only.is_some_and(|it| line.is_for_other_events(it)) && line.booking.reason().is_none() {
+            if only_event.is_some_and(|it| line.is_for_other_events(it)) && line.booking.reason().is_none() {
                 line.booking.status = Status::Open { reason: Reason::OtherEvent };
             }
-            kept.push(line);
+            accepted.push(line);
         }
     }
-    let (keys, kept) = blocking(move || (lines::keys(&kept), Arc::new(kept))).await?;
-    let texts = Vec::from_iter(kept.iter().map(|it| text_of(&it.row)));
-    let to_add = Arc::clone(&kept);
+    let (keys, accepted) = blocking(move || (lines::keys(&accepted), Arc::new(accepted))).await?;
+    let texts = Vec::from_iter(accepted.iter().map(|it| text_of(&it.row)));
+    let to_add = Arc::clone(&accepted);
     let edit: Edit = Arc::new(move |draft| Ok(draft.add_statement(&to_add)));
     let (bookings, sent) = book.update(keys, &before, edit, &texts).await?;
     let orders = Vec::from_iter(sent.iter().map(|it| it.order));
     let after = book.transfers_of(orders).await?;
 
-    let mut outcomes = Outcomes { before: &before, after, only, added: BTreeMap::new() };
+    let mut outcomes = Outcomes { before: &before, after, only_event, added: BTreeMap::new() };
     let (mut other_debits, mut open) = (0, 0);
-    for (line, booking) in kept.iter().zip(bookings) {
+    for (line, booking) in accepted.iter().zip(bookings) {
         let Some(booking) = booking else {
             other_debits += 1;
             continue;
@@ -127,7 +127,7 @@ async fn add_to_book(
     })
 }
 
-/// Returns the readable lines and the others, and saves the mapping.
+/// Returns the readable and the unreadable lines, and saves the mapping of the columns.
 async fn read(
     book: &Book<'_>,
     event: Option<SaleId>,
@@ -137,7 +137,7 @@ async fn read(
 ) -> Answer<(Vec<Line>, Vec<StatementLine>, Reading)> {
     let given = |text: &Option<String>| text.clone().filter(|it| !it.is_empty());
     let date_order = given(&options.date_order).map(|it| it.parse::<onsale_statements::DateOrder>());
-    let how = Options {
+    let read_options = Options {
         date_order: date_order.transpose().map_err(Problem::bad_request)?,
         currency: given(&options.currency).or_else(|| default_currency(event, transfers)),
         ..Options::default()
@@ -147,7 +147,7 @@ async fn read(
     let (permit, transfers) = (READERS.acquire().await, Arc::clone(transfers));
     let read = blocking(move || {
         let _permit = permit;
-        let mut statement = statement::read(&file, &how, &mappings)?;
+        let mut statement = statement::read(&file, &read_options, &mappings)?;
         for booking in statement.bookings.iter_mut().filter(|it| it.account.is_empty()) {
             booking.account.clone_from(&account);
         }
@@ -157,7 +157,7 @@ async fn read(
     let (lines, statement, mappings) = read.await?.map_err(refuse)?;
     // A caller that knows about mappings gets a proposal from a dry run.
     let wants_proposal = options.dry_run && (event.is_none() || options.all_events || options.mapping.is_some());
-    if let Some(why) = statement.refusal().filter(|_| !wants_proposal) {
+    if let Some(why) = statement.reading.refusal().filter(|_| !wants_proposal) {
         return Err(refuse(why).into());
     }
     if let Some(proposal) = statement.reading.mapping.as_ref().filter(|_| !options.dry_run) {
@@ -176,23 +176,23 @@ fn default_currency(event: Option<SaleId>, transfers: &Transfers) -> Option<Stri
     own.or(only).or(event.map(|_| NO_CURRENCY)).map(str::to_owned)
 }
 
+/// Derives each line's outcome from the orders' transfers before and after the upload.
 struct Outcomes<'a> {
     before: &'a Transfers,
     /// The orders that were sent money.
     after: Transfers,
-    /// The event that the upload is limited to.
-    only: Option<SaleId>,
+    only_event: Option<SaleId>,
     /// The money of earlier lines.
     added: BTreeMap<EventOrder, i64>,
 }
 
 impl Outcomes<'_> {
     fn of_line(&mut self, row: &Row, booking: &Booking) -> Vec<StatementLine> {
-        let (before, only) = (self.before, self.only);
-        let is_covered = |order: &EventOrder| only.is_none_or(|it| it == order.0);
+        let (before, only_event) = (self.before, self.only_event);
+        let is_covered = |(event, _): &EventOrder| only_event.is_none_or(|it| it == *event);
         let line = |order: Option<&EventOrder>, amount, outcome: LineOutcome, detail: &str| StatementLine {
             amount,
-            order_id: order.map(|it| id_text(it.1.0)),
+            order_id: order.map(|(_, id)| id_text(id.0)),
             reference: order.and_then(|it| before.get(it)).map(|it| it.reference.clone()),
             ..plain_line(row, outcome, detail)
         };
@@ -209,7 +209,7 @@ impl Outcomes<'_> {
             let order = booking.orders.first().filter(|_| is_clear);
             let entries = order.and_then(|it| before.get(it)).map(|it| &it.entries);
             let has_manual = entries.is_some_and(|all| all.iter().any(|it| is_manual(&it.0)));
-            let (outcome, detail) = outcome_of_rest(booking.status, has_manual);
+            let (outcome, detail) = outcome_of_unassigned(booking.status, has_manual);
             lines.push(line(order, booking.unassigned(), outcome, detail));
         }
         lines
@@ -253,8 +253,7 @@ impl Outcomes<'_> {
     }
 }
 
-/// Describes the money of a booking that no order counts.
-fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'static str) {
+fn outcome_of_unassigned(status: Status, has_manual_entry: bool) -> (LineOutcome, &'static str) {
     use LineOutcome::*;
     let reason = match status {
         Status::Open { reason } => reason,

@@ -113,7 +113,7 @@ impl MoneyAdmin {
         let book = Book::of_event(node, event_id).await?;
         let is_dated = receipt.booked_on.is_some();
         let entry = ManualEntry {
-            order: (SaleId(event_id), order),
+            order: (event_id, order),
             name,
             date: day,
             is_dated,
@@ -136,7 +136,7 @@ impl MoneyAdmin {
     }
 }
 
-async fn read(node: &LocalNode, event_id: u64, order: OrderId) -> Answer<Payment> {
+async fn read(node: &LocalNode, event_id: SaleId, order: OrderId) -> Answer<Payment> {
     let payment = node.query(event_id, move |sale, _| sale.payment(order).cloned());
     let transfer = payment.await?.filter(|it| it.transfer().is_some());
     Ok(transfer.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)

@@ -22,6 +22,9 @@ use onsale_payments::sandbox::PaymentStatus;
 
 use crate::MoneyAdmin;
 
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+const CATCH_UP_DELAY: Duration = Duration::from_millis(20);
+
 /// A payment provider other than the sandbox.
 #[derive(Clone)]
 pub struct Checkout {
@@ -40,7 +43,6 @@ enum LocalState {
 }
 
 impl MoneyAdmin {
-    /// Finds a real provider by its name.
     pub fn checkout(&self, name: &str) -> Option<Checkout> {
         let provider = self.node.providers().get(name).filter(|_| !name.is_empty())?;
         Some(Checkout { real: Arc::clone(provider.live_account()?), provider })
@@ -71,11 +73,11 @@ impl MoneyAdmin {
             if self.node.providers().is_barred(&checkout.provider, SaleId(link.terms.id.event)) {
                 return self.end_refused(checkout, &link.terms, Providers::BARRED.into()).await;
             }
-            let failure = match result {
+            match result {
                 Ok(target) => {
-                    // `phone` is set for a mobile browser, which should get the mobile payment page (WeChat Pay's "H5").
+                    // `mobile_ip` is set for a phone, which should get the mobile payment page (WeChat Pay's "H5").
                     if matches!(target, NextAction::Code(_))
-                        && link.purchase.phone.is_some()
+                        && link.purchase.mobile_ip.is_some()
                         && checkout.real.has_mobile_page()
                     {
                         tracing::warn!(
@@ -84,18 +86,17 @@ impl MoneyAdmin {
                              computer, check the account's H5 contract, and that the proxy sends X-Forwarded-For"
                         );
                     }
-                    return Ok(target);
+                    Ok(target)
                 }
-                Err(failure @ Failure::BegunElsewhere) => {
-                    return Err(Problem::new(Reason::AlreadyExists, failure.to_string()));
+                Err(failure @ Failure::BegunElsewhere) => Err(Problem::new(Reason::AlreadyExists, failure.to_string())),
+                Err(failure) => {
+                    let problem = checkout.to_problem(&failure);
+                    match failure {
+                        Failure::Refused(reason) => self.end_refused(checkout, &link.terms, reason).await,
+                        Failure::Blocked(_) => Err(Problem::new(Reason::Conflict, problem.detail)),
+                        _ => Err(problem),
+                    }
                 }
-                Err(failure) => failure,
-            };
-            let problem = checkout.to_problem(&failure);
-            match failure {
-                Failure::Refused(reason) => self.end_refused(checkout, &link.terms, reason).await,
-                Failure::Blocked(_) => Err(Problem::new(Reason::Conflict, problem.detail)),
-                _ => Err(problem),
             }
         })
     }
@@ -135,7 +136,7 @@ impl MoneyAdmin {
         {
             return Some(Ok(fee));
         }
-        Box::pin(self.node.try_event_query(event.0, query)).await.ok()
+        Box::pin(self.node.try_event_query(event, query)).await.ok()
     }
 
     /// Ends a payment that the provider refuses. Its hold stays, so the buyer can choose another method.
@@ -205,7 +206,7 @@ impl MoneyAdmin {
             })?;
             match event {
                 // The webhook reports the payment's current status.
-                WebhookEvent::Stands(status) => self.record_reported(&checkout.provider, status).await?,
+                WebhookEvent::Status(status) => self.record_reported(&checkout.provider, status).await?,
                 WebhookEvent::Approved(payment) => {
                     // Without a local replica, the leader's payment worker captures it.
                     if let LocalState::Awaited(terms) = self.payment_state(payment).await
@@ -277,10 +278,9 @@ impl MoneyAdmin {
             && map.sales.contains_key(&id.event)
             && self.node.router().sales.get(sale).is_none()
         {
-            let read =
-                Box::pin(self.node.try_event_query(id.event, GetPaymentAccounts { order: OrderId(id.order) })).await;
-            let unread = |_| Problem::new(Reason::NotReady, "the event's leader did not answer. Try again");
-            accounts = read.map_err(unread)?.ok();
+            let read = Box::pin(self.node.try_event_query(sale, GetPaymentAccounts { order: OrderId(id.order) })).await;
+            let unanswered = |_| Problem::new(Reason::NotReady, "the event's leader did not answer. Try again");
+            accounts = read.map_err(unanswered)?.ok();
         }
         let Some(PaymentAccounts { own, collectors }) = accounts else { return Ok(may_collect) };
         let name = provider.name.as_str();
@@ -291,9 +291,6 @@ impl MoneyAdmin {
         Ok(is_payments_account || may_collect && !involves_organiser_account)
     }
 }
-
-const READ_TIMEOUT: Duration = Duration::from_secs(2);
-const CATCH_UP_DELAY: Duration = Duration::from_millis(20);
 
 impl Checkout {
     fn to_problem(&self, failure: &Failure) -> Problem {

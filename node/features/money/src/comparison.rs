@@ -1,4 +1,5 @@
-//! Compares each payment account with its provider, every day and after every rewind, and records what is missing.
+//! Compares each payment account with its provider, and records what is missing. It runs daily, and after
+//! every *rewind*: a restore or takeover that has lost log entries.
 //!
 //! ```text
 //! provider's changes ──► gaps ──► commands ──► gaps again ──► differences, in the cluster map
@@ -27,6 +28,7 @@ use onsale_engine::providers::{Provider, stored};
 use onsale_map::ROOT_GROUP;
 use onsale_map::level::PROVIDER_COMPARISONS;
 use onsale_payments::PaymentId;
+use onsale_payments::account::changes::Changes;
 use tokio::time::{Instant, sleep_until};
 
 use self::repair::Scope;
@@ -54,8 +56,7 @@ impl MoneyAdmin {
     }
 
     /// Compares all accounts from shortly before `since_ms`, the earliest time from which log entries may be lost.
-    /// It must follow the reinstatement, or the orders that come back would look like strays. Also returns a
-    /// line about each repair, for the operator.
+    /// Lost orders must be reinstated first, or their payments match no order. Also describes each repair.
     pub fn compare_after_rewind(
         &self,
         since_ms: u64,
@@ -93,26 +94,26 @@ impl MoneyAdmin {
     }
 
     async fn compare_when_due(self: Arc<Self>) {
-        let (mut running, mut names) = (FuturesUnordered::new(), BTreeSet::new());
+        let (mut running, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         while !*self.node.parts.leaving.borrow() {
             let cluster = &self.node.parts.cluster;
-            let leads = self.may_move_money() && cluster.leader(ROOT_GROUP) == Some(cluster.node_id());
-            let mut due = if leads { self.accounts_to_compare() } else { Vec::new() };
+            let is_leader = self.may_move_money() && cluster.leader(ROOT_GROUP) == Some(cluster.node_id());
+            let mut due = if is_leader { self.accounts_to_compare() } else { Vec::new() };
             let (map, now_ms) = (self.node.map(), self.node.now_ms());
-            due.retain(|name| !names.contains(name) && state::is_due(&map, name, now_ms));
+            due.retain(|name| !busy.contains(name) && state::is_due(&map, name, now_ms));
             drop(map);
             let next_poll = Instant::now() + POLL_INTERVAL;
             loop {
                 while running.len() < CONCURRENCY
                     && let Some(name) = due.pop()
                 {
-                    names.insert(name.clone());
+                    busy.insert(name.clone());
                     running.push(self.compare(name, None));
                 }
                 tokio::select! {
                     () = sleep_until(next_poll) => break,
                     Some((name, _)) = running.next() => {
-                        names.remove(&name);
+                        busy.remove(&name);
                     }
                 }
             }
@@ -158,13 +159,7 @@ impl MoneyAdmin {
         let provider = self.node.providers().get(account).ok_or("this node cannot open the account")?;
         let (mut from_s, mut is_latest) = (from_ms.unwrap_or(comparison.compared_until_ms) / 1_000, false);
         while !is_latest && !*self.node.parts.leaving.borrow() {
-            let read = self.node.provider_client.changes(
-                &provider,
-                from_s,
-                self.node.now_ms() / 1_000,
-                onsale_statements::entries,
-            );
-            let changes = read.await.map_err(|failure| failure.to_string())?;
+            let changes = self.read_changes(&provider, from_s).await?;
             let period = Period::new(from_s, &changes);
             let scope = period.loss_in(&comparison).map_or(Scope::Changes, Scope::AfterLoss);
             let mut found = self.repair(&provider, changes.payments, &scope).await?;
@@ -185,6 +180,12 @@ impl MoneyAdmin {
         }
         let succeed = self.update_comparison(account, |it, _| (it.failure, it.failing_since_ms) = (String::new(), 0));
         succeed.await.map(drop).map_err(detail)
+    }
+
+    async fn read_changes(&self, provider: &Provider, from_s: u64) -> Result<Changes, String> {
+        let now_s = self.node.now_ms() / 1_000;
+        let read = self.node.provider_client.changes(provider, from_s, now_s, onsale_statements::entries);
+        read.await.map_err(|failure| failure.to_string())
     }
 
     /// Reads single charges, so that a dispute's end is noticed and a settled difference disappears.

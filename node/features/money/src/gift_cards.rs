@@ -43,10 +43,10 @@ impl MoneyAdmin {
             decimals,
             amount,
         });
-        let is_own = |id: &u64| self.node.event_entry(*id).is_ok_and(|it| it.organiser == organiser);
+        let is_own = |id: &SaleId| self.node.event_entry(*id).is_ok_and(|it| it.organiser == organiser);
         Ok(GiftCardList {
             liability: liability.collect(),
-            selling_event_ids: page.sellers.iter().map(|it| it.0).filter(is_own).collect(),
+            selling_event_ids: page.sellers.iter().copied().filter(is_own).collect(),
             next_page: page.cards.last().map(|it| it.number - 1).filter(|it| *it > 0),
             cards: page.cards.iter().map(|it| self.describe_gift_card(it)).collect(),
         })
@@ -117,7 +117,7 @@ impl MoneyAdmin {
     }
 
     /// Returns the card of the event's organiser for each key. Afterwards, the organiser has an actor.
-    pub fn find_gift_cards(&self, event_id: u64, keys: Vec<u128>) -> BoxFuture<'_, Answer<Vec<Option<CardView>>>> {
+    pub fn find_gift_cards(&self, event_id: SaleId, keys: Vec<u128>) -> BoxFuture<'_, Answer<Vec<Option<CardView>>>> {
         Box::pin(async move {
             let (entry, mut cards) = (self.node.event_entry(event_id)?, Vec::new());
             self.node.ensure_organiser(&entry.organiser).await?;
@@ -132,7 +132,7 @@ impl MoneyAdmin {
     /// Returns the event's organiser and its card, unless the event has a voucher of its own with this code.
     pub fn gift_card_for<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         code: &'a str,
     ) -> BoxFuture<'a, Answer<Option<(SaleId, CardView)>>> {
         Box::pin(async move {
@@ -142,7 +142,7 @@ impl MoneyAdmin {
                 return Ok(None);
             }
             let card = self.gift_card_with_code(&entry.organiser, entry.test_mode, code).await?;
-            Ok(card.map(|card| (SaleId::of_organiser(&entry.organiser, 0), card)))
+            Ok(card.map(|card| (SaleId::of_organiser(&entry.organiser), card)))
         })
     }
 
@@ -151,18 +151,18 @@ impl MoneyAdmin {
         Ok(self.node.query_organiser(organiser, &query).await?.into_iter().flatten().next())
     }
 
-    pub fn issue_gift_cards(&self, event_id: u64, issue: Issue) -> BoxFuture<'_, Answer<Applied>> {
+    pub fn issue_gift_cards(&self, event_id: SaleId, issue: Issue) -> BoxFuture<'_, Answer<Applied>> {
         Box::pin(async move {
             let organiser = self.node.ensure_organiser(&self.node.event_entry(event_id)?.organiser).await?;
             let secret = onsale_auth::secret::random().map_err(internal)?;
             let command = Service::IssueGiftCards { organiser, secret, issue };
-            self.node.run_service(event_id, IdempotencyKey(0), command).await
+            self.node.run_service(event_id, IdempotencyKey::NONE, command).await
         })
     }
 
     fn describe_gift_card(&self, card: &CardView) -> GiftCard {
         let mut entries = card.entries.clone();
-        entries.retain(|(_, it)| (it.credited, it.debited) != (0, 0));
+        entries.retain(|(_, it)| it.credited != 0 || it.debited != 0);
         // An order's ID begins with its time.
         entries.sort_by_key(|((_, order), it)| (it.kind == EntryKind::Payment, *order));
         let entries = entries.into_iter().map(|((event, order), entry)| GiftCardEntry {
@@ -172,19 +172,20 @@ impl MoneyAdmin {
                 EntryKind::Refund => "refund",
                 EntryKind::Import => "import",
             },
-            event_id: event.0,
-            event_name: self.node.event_entry(event.0).map(|it| it.name).unwrap_or_default(),
+            event_id: event,
+            event_name: self.node.event_entry(event).map(|it| it.name).unwrap_or_default(),
             order_id: (order.0 != 0).then(|| id_text(order.0)),
             credited: entry.credited,
             debited: entry.debited,
             written_off: entry.written_off,
             is_suspended: entry.is_suspended,
         });
+        let (currency, decimals) = &card.unit;
         GiftCard {
             number: card.number,
             code_ending: card.ending(),
-            currency: String::from_utf8_lossy(&card.unit.0).into(),
-            decimals: card.unit.1,
+            currency: String::from_utf8_lossy(currency).into(),
+            decimals: *decimals,
             issued_at: time_text(card.issued_at_ms),
             issued: card.issued,
             balance: card.balance,

@@ -56,7 +56,7 @@ fn listed(Record { document, refers_to, .. }: Record, customer: Person) -> Liste
         is_advance: matches!(document.source, Source::Advance { .. }),
         issued_on: format!("{}-{:02}-{:02}", day / 10_000, day / 100 % 100, day % 100),
         kept_until: kept_until(&document),
-        event_id: document.event.0,
+        event_id: document.event,
         event: heading.event_name.clone(),
         order_id: id_text(document.order.0),
         customer: customer.name,
@@ -68,6 +68,7 @@ fn listed(Record { document, refers_to, .. }: Record, customer: Person) -> Liste
     }
 }
 
+/// A position is a day as YYYYMMDD, and the index of a document within that day.
 fn range_of(query: &InvoiceQuery, limit: u32) -> Result<stored::ListInvoices, Problem> {
     let day = |field: &str, text: &Option<String>| {
         let day = text.as_ref().map(|it| it.parse().map(day_number)).transpose();
@@ -105,9 +106,9 @@ async fn disclose(
     let may_read = caller.role.may(Right::ReadPersonal);
     if may_read && !records.is_empty() {
         let note = Service::NoteReading { reading, numbers: Vec::new() };
-        node.run_for_actor(actor.0, IdempotencyKey(0), note).await?;
+        node.run_for_actor(actor, IdempotencyKey::NONE, note).await?;
     }
-    Ok(node.decryptor(actor.0).masked_if(!may_read))
+    Ok(node.decryptor(actor).masked_if(!may_read))
 }
 
 /// Sorts each series by number, within the positions that it has. Documents are stored by their date at the venue, which
@@ -138,7 +139,7 @@ impl MoneyAdmin {
         let organiser = owner(node, caller, query.organiser.clone())?;
         let range = stored::ListInvoices { is_newest_first: true, ..range_of(&query, PAGE_SIZE)? };
         let (mut records, next) = node.query_organiser(&organiser, &range).await?;
-        let actor = SaleId::of_organiser(&organiser, 0);
+        let actor = SaleId::of_organiser(&organiser);
         let decryptor = disclose(node, caller, actor, &records, DisclosureKind::List).await?;
         records.reverse();
         sort_series::<Record>(&mut records, |it| it.document.number.as_str());
@@ -172,23 +173,23 @@ impl MoneyAdmin {
             }
             range.first = next;
         }
-        let actor = SaleId::of_organiser(&organiser, 0);
+        let actor = SaleId::of_organiser(&organiser);
         let decryptor = disclose(node, &call.caller, actor, &records, DisclosureKind::List).await?;
-        let about =
+        let provenance =
             Provenance { report: "invoices".into(), made_at: time_text(node.now_ms()), ..Provenance::default() };
-        request.reply(blocking(move || table(about, records, &decryptor)).await??)
+        request.reply(blocking(move || table(provenance, records, &decryptor)).await??)
     }
 
     /// Prints one of the organiser's documents, even if its event has moved or is gone.
     async fn print_invoice(&self, call: &Call, PrintInvoice { invoice_id: id, query }: PrintInvoice) -> Answer<Reply> {
         let node = &*self.node;
         let organiser = owner(node, &call.caller, query.organiser)?;
-        let (event, rest) = id.split_once('-').ok_or_else(not_found)?;
-        let order = requests::id("invoice_id", rest.rsplit_once('-').ok_or_else(not_found)?.0)?;
-        let query =
-            GetInvoices { event: SaleId(event.parse().map_err(|_| not_found())?), orders: vec![OrderId(order)] };
+        // An ID is EVENT-ORDER-NUMBER.
+        let (event, tail) = id.split_once('-').ok_or_else(not_found)?;
+        let order = requests::id("invoice_id", tail.rsplit_once('-').ok_or_else(not_found)?.0)?;
+        let query = GetInvoices { event: event.parse().map_err(|_| not_found())?, orders: vec![OrderId(order)] };
         let (_, found) = node.query_organiser(&organiser, &query).await?;
-        print_one(node, &call.caller, SaleId::of_organiser(&organiser, 0), found.concat(), &id).await
+        print_one(node, &call.caller, SaleId::of_organiser(&organiser), found.concat(), &id).await
     }
 
     async fn print_order_invoice(
@@ -222,7 +223,7 @@ impl MoneyAdmin {
 }
 
 /// Writes one row for each tax rate of each document.
-fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> Result<Table, Problem> {
+fn table(provenance: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> Result<Table, Problem> {
     sort_series::<Record>(&mut records, |it| it.document.number.as_str());
     let texts = "number kind refers_to customer address vat_number seller seller_vat_number event order_id invoice_id currency tax_percent";
     let mut columns = vec![Column::new("issued_at", Kind::Timestamp)];
@@ -231,7 +232,7 @@ fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> 
     columns.push(Column::new("service_at", Kind::Timestamp));
     let mut rows = Vec::new();
     for Record { document, refers_to, customer } in records {
-        let to = decryptor.decrypt(customer.as_ref()).map_err(Problem::rejected)?;
+        let customer = decryptor.decrypt(customer.as_ref()).map_err(Problem::rejected)?;
         let (heading, mut rates) = (&document.heading, document.amounts.by_rate());
         let zone = Zone::find(&heading.time_zone).unwrap_or_default();
         let time = |at_ms: u64| Cell::Timestamp(zone.local(at_ms as i64));
@@ -239,15 +240,15 @@ fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> 
         if rates.is_empty() {
             rates.insert(0, Default::default());
         }
-        for (rate_ppm, it) in rates {
+        for (rate_ppm, sum) in rates {
             let (order_id, percent) = (id_text(document.order.0), (f64::from(rate_ppm) / 10_000.0).to_string());
             let texts: [&str; 13] = [
                 &document.number,
                 document.kind(),
                 &refers_to,
-                &to.name,
-                &to.invoice_to,
-                &to.vat_number,
+                &customer.name,
+                &customer.invoice_to,
+                &customer.vat_number,
                 &heading.seller.name,
                 &heading.seller.vat_number,
                 &heading.event_name,
@@ -259,13 +260,13 @@ fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> 
             let mut row = vec![time(document.issued_at_ms)];
             row.extend(texts.map(Cell::text));
             row.extend(
-                [it.gross - it.tax, it.tax, it.gross].map(|it| Cell::Money(document.sign() * it, heading.decimals)),
+                [sum.gross - sum.tax, sum.tax, sum.gross].map(|it| Cell::Money(document.sign() * it, heading.decimals)),
             );
             row.push(document.service_at_ms.map_or(Cell::Empty, time));
             rows.push(row);
         }
     }
-    Ok(Table::new(about, &columns, rows))
+    Ok(Table::new(provenance, &columns, rows))
 }
 
 async fn print_one(
@@ -284,13 +285,12 @@ async fn print_one(
     Ok(Reply::file(PDF, pdf).uncached().saved_as(&name))
 }
 
-async fn read_order(node: &LocalNode, event_id: u64, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {
+async fn read_order(node: &LocalNode, event_id: SaleId, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {
     node.event_entry(event_id)?;
-    let event = SaleId(event_id);
     let unavailable = || Problem::new(Reason::NoLeader, "the event or its organiser is unavailable. Try again shortly");
     let customers = Customers::of(&**node.router()).ok_or_else(unavailable)?;
-    let mut found = customers.invoices_of(event, vec![order], false).await.map_err(|_| unavailable())?;
-    let (actor, records) = found.pop().unwrap_or((event, Vec::new()));
+    let mut found = customers.invoices_of(event_id, vec![order], false).await.map_err(|_| unavailable())?;
+    let (actor, records) = found.pop().unwrap_or((event_id, Vec::new()));
     Ok((actor, records.into_iter().map(|(record, _)| record).collect()))
 }
 
@@ -300,18 +300,20 @@ fn not_found() -> Problem {
 
 async fn zero_rate_reason(node: &LocalNode, organiser: &str) -> Answer<String> {
     let query = GetInvoices { event: SaleId(0), orders: Vec::new() };
-    let client = node.organiser_client();
-    Ok(client.query(organiser, &query, Freshness::PreferLatest).await.map_err(onsale_admin::organisers::unavailable)?.0)
+    let found = node.organiser_client().query(organiser, &query, Freshness::PreferLatest).await;
+    let (reason, _) = found.map_err(onsale_admin::organisers::unavailable)?;
+    Ok(reason)
 }
 
 /// Returns the particulars that an event's invoices would lack.
-pub fn missing_particulars(node: &LocalNode, event_id: u64) -> BoxFuture<'_, Answer<Vec<&'static str>>> {
+pub fn missing_particulars(node: &LocalNode, event_id: SaleId) -> BoxFuture<'_, Answer<Vec<&'static str>>> {
     Box::pin(async move {
         let organiser = node.event_entry(event_id)?.organiser;
         let has_zero_rate = node.query(event_id, |sale, _| {
             !sale.sells_gift_cards()
-                && sale.price_list().is_some_and(|(_, it)| {
-                    it.list.types.iter().any(|it| it.tax_ppm == 0) || it.list.fees.iter().any(|it| it.tax_ppm == 0)
+                && sale.price_list().is_some_and(|(_, prices)| {
+                    let list = &prices.list;
+                    list.types.iter().any(|it| it.tax_ppm == 0) || list.fees.iter().any(|it| it.tax_ppm == 0)
                 })
         });
         let mut missing = seller(&node.map(), &organiser).missing();

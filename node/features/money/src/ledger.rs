@@ -15,6 +15,7 @@ use onsale_admin::replicas::PAGE_SIZE;
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::{Answer, Refusal};
+use onsale_api::ledger;
 use onsale_api::operation::{Id, Reply};
 use onsale_api::operations::money::agents::RecordAgentPayment;
 use onsale_api::operations::money::ledger::{
@@ -23,10 +24,8 @@ use onsale_api::operations::money::ledger::{
 use onsale_api::problem::Problem;
 use onsale_api::requests::{DebtPaid, Period, RefundPaid, require_text};
 use onsale_api::responses::{Applied, Balances, PostingList, Settlement};
-use onsale_api::text::id_text;
-use onsale_api::{ledger, timestamp};
-use onsale_core::features::Feature;
-use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{IdempotencyKey, PartnerId, SaleId};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
@@ -78,7 +77,10 @@ impl MoneyAdmin {
     }
 
     /// Returns a copy of the ledger, and the end of each closed period.
-    pub(crate) async fn read_ledger(&self, event_id: u64) -> Answer<(onsale_domain::money::ledger::Ledger, Vec<u64>)> {
+    pub(crate) async fn read_ledger(
+        &self,
+        event_id: SaleId,
+    ) -> Answer<(onsale_domain::money::ledger::Ledger, Vec<u64>)> {
         let read = self.node.query(event_id, |sale, _| {
             (sale.ledger().dated(&sale.extensions().clock_offsets), sale.after_sale_header().closed_ms.clone())
         });
@@ -87,7 +89,7 @@ impl MoneyAdmin {
 
     async fn get_balances(&self, _: &Call, GetBalances { event_id }: GetBalances) -> Answer<Balances> {
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
-        let closed = closed_ms.iter().map(|end_ms| timestamp::format(*end_ms as i64)).collect();
+        let closed = closed_ms.iter().copied().map(time_text).collect();
         let balances = ledger::legs(&ledger, ledger.balances());
         Ok(Balances { imbalance: ledger.imbalance(), closed, balances })
     }
@@ -103,7 +105,7 @@ impl MoneyAdmin {
     }
 
     /// Returns the settlement of a period. By default, it starts at the end of the previous closed period.
-    pub fn settlement(&self, event_id: u64, period: Period) -> BoxFuture<'_, Answer<Settlement>> {
+    pub fn settlement(&self, event_id: SaleId, period: Period) -> BoxFuture<'_, Answer<Settlement>> {
         Box::pin(async move {
             let (from_ms, until_ms) = period.bounds()?;
             let unknown_holders = self.record_holders(event_id).await?;
@@ -145,13 +147,12 @@ impl MoneyAdmin {
             };
             let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
             let zone = self.node.zone(event_id);
-            let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
             Ok(Settlement {
                 event_id,
                 organiser: event.organiser_at(end_ms - 1).into(),
                 time_zone: Some(past.map_or(zone.name(), |it| it.zone.as_str()).into()),
-                from: show(from_ms),
-                until: show(until_ms),
+                from: from_ms.map(time_text),
+                until: until_ms.map(time_text),
                 is_closed: closed_ms.last().is_some_and(|closed| end_ms <= *closed),
                 accounts: settled.accounts,
                 parties: settled.parties,
@@ -177,34 +178,15 @@ impl MoneyAdmin {
         self.node.run_service(event_id, call.key, Service::ClosePeriod { until_ms: until_ms.unwrap_or(0) }).await
     }
 
-    async fn event_currency(&self, event_id: u64) -> Answer<Currency> {
+    async fn event_currency(&self, event_id: SaleId) -> Answer<Currency> {
         let list = self.node.query(event_id, |sale, _| sale.price_list()).await?;
         let currency = list.and_then(|(_, it)| Currency::from_code(&it.list.currency));
         Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
     }
 
-    /// Refunds an amount and leaves the order's tickets as they are.
-    pub(crate) async fn refund_goodwill(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        order: OrderId,
-        amount: &str,
-        is_repeat: bool,
-    ) -> Answer<Applied> {
-        let refuses_repeat = !is_repeat && Feature::RepeatedGoodwill.is_active_at(self.node.map().log_level());
-        let refund = move |amount| Service::RefundAmount { order, amount, refuses_repeat };
-        match self.run_with_typed_amount(event_id, key, amount, "left to refund", refund).await {
-            Err(Refusal::Problem(problem)) if problem.reason == "REFERENCE_IN_USE" => {
-                Err(conflict(message!("refund.repeated")))
-            }
-            answer => answer,
-        }
-    }
-
     async fn mark_paid(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         creditor: Creditor,
         amount: &str,
@@ -216,7 +198,7 @@ impl MoneyAdmin {
         self.node.choose_unsafely(&organiser, unsafe_choices, record).await
     }
 
-    async fn check_profits_are_due(&self, event_id: u64) -> Answer<()> {
+    async fn check_profits_are_due(&self, event_id: SaleId) -> Answer<()> {
         match self.node.query(event_id, debts::profits_due_ms).await? {
             Some(due_ms) => Err(conflict(message!("money.early", self.node.zone(event_id).format_time(due_ms as i64)))),
             None => Ok(()),
@@ -224,7 +206,7 @@ impl MoneyAdmin {
     }
 
     /// Refuses a transfer after which the sellers that it has paid would still be listed as unpaid.
-    async fn check_pays_all_profits(&self, event_id: u64, amount: i64) -> Answer<()> {
+    async fn check_pays_all_profits(&self, event_id: SaleId, amount: i64) -> Answer<()> {
         self.check_profits_are_due(event_id).await?;
         if amount < self.node.query(event_id, |sale, _| sale.profit_owed()).await? {
             let reason = "amount: pays only some of the resale profits, and names no seller, so one could be paid twice. \
@@ -235,9 +217,9 @@ impl MoneyAdmin {
     }
 
     /// Sends a command with an amount that a person typed. `limit` describes the maximum for the error message.
-    async fn run_with_typed_amount(
+    pub(crate) async fn run_with_typed_amount(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         input: &str,
         limit: &str,
@@ -255,7 +237,7 @@ impl MoneyAdmin {
     /// Sends a command, and says why its amount is refused.
     async fn run_explaining_amount(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         service: Service,
         amount: i64,
@@ -296,7 +278,6 @@ impl MoneyAdmin {
         call: &Call,
         RecordTransfer { event_id, body: request }: RecordTransfer,
     ) -> Answer<Applied> {
-        let key = call.key;
         let currency = self.event_currency(event_id).await?;
         self.record_holders(event_id).await?;
         let holders = self.node.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
@@ -324,9 +305,9 @@ impl MoneyAdmin {
             *voucher = lookup.await?;
             let amount = *amount;
             let limit = if amount < 0 { "left on the voucher" } else { "allowed" };
-            return self.run_explaining_amount(event_id, key, service, amount, limit).await;
+            return self.run_explaining_amount(event_id, call.key, service, amount, limit).await;
         }
-        let applied = self.node.run_service(event_id, key, service).await?;
+        let applied = self.node.run_service(event_id, call.key, service).await?;
         // The account may be new to this event.
         self.record_holders(event_id).await?;
         Ok(applied)
@@ -359,21 +340,16 @@ impl MoneyAdmin {
     }
 
     /// Finds a provider that serves the event. An empty name selects the event's default.
-    fn provider(&self, event_id: u64, name: &str) -> Result<ShortString, Problem> {
-        let sale = SaleId(event_id);
+    fn provider(&self, event_id: SaleId, name: &str) -> Result<ShortString, Problem> {
         let mut providers = self.node.providers().all();
-        providers.retain(|provider| self.node.providers().serves(provider, sale));
+        providers.retain(|provider| self.node.providers().serves(provider, event_id));
         let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
-        let default = self.node.providers().of_event(sale).into_iter().next();
+        let default = self.node.providers().of_event(event_id).into_iter().next();
         let unknown = || {
             Problem::bad_request(format!("provider: must be one of the configured providers: [{}]", names.join(", ")))
         };
-        providers
-            .iter()
-            .find(|provider| provider.name.is(name))
-            .or(default.as_ref().filter(|_| name.is_empty()))
-            .map(|provider| provider.name)
-            .ok_or_else(unknown)
+        let found = providers.iter().find(|it| it.name.is(name)).or(default.as_ref().filter(|_| name.is_empty()));
+        found.map(|it| it.name).ok_or_else(unknown)
     }
 
     /// Checks the ID of a seller that collects money, which includes the organiser's own counter.

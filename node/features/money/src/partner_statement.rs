@@ -10,7 +10,7 @@ use onsale_api::operation::Reply;
 use onsale_api::operations::money::statement::{GetOwnStatement, GetPartnerStatement, PartnerStatementQuery};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::table::{Cell, Column, Kind, Row, Table};
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_engine::account::{Account, AccountError};
 use onsale_proto::channel::v1::StatementLine;
 use tokio::time::Instant;
@@ -88,7 +88,7 @@ impl MoneyAdmin {
     }
 
     fn partner_statement_row(&self, partner: &str, line: StatementLine) -> Row {
-        let (zone, sums) = (self.node.zone(line.event_id), line.amounts.unwrap_or_default());
+        let (zone, sums) = (self.node.zone(SaleId(line.event_id)), line.amounts.unwrap_or_default());
         let decimals = onsale_prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
         let start = match line.starts_at_ms {
             0 => Cell::Empty,

@@ -21,7 +21,7 @@ use onsale_log::v1::PutPaymentAccount;
 use onsale_log::v1::map_change::Change;
 use onsale_payments::PaymentId;
 use onsale_payments::account::{Failure, PaymentTerms};
-use onsale_units::{Message, message};
+use onsale_units::message;
 
 use self::form::to_stored;
 use crate::MoneyAdmin;
@@ -45,13 +45,10 @@ impl MoneyAdmin {
         let all = || map.payment_accounts.values();
         let own = all().filter(|it| organiser.as_ref().is_none_or(|name| it.organiser == *name));
         let allowed = node.providers().allowed(&map, organiser.as_deref().unwrap_or_default(), true);
+        let configured = allowed.into_iter().filter(|name| !map.payment_accounts.contains_key(*name));
         Ok(PaymentAccounts {
             accounts: own.map(|it| show(node, it)).collect(),
-            configured: allowed
-                .into_iter()
-                .filter(|name| !map.payment_accounts.contains_key(*name))
-                .map(str::to_owned)
-                .collect(),
+            configured: configured.map(str::to_owned).collect(),
             platforms: is_operator(&call.caller)
                 .then(|| all().filter(|it| it.kind == stored::PLATFORM).map(|it| it.name.clone()).collect()),
             public_url: node.public_url().to_owned(),
@@ -107,12 +104,11 @@ impl MoneyAdmin {
         if old_key == new_key || old_key.is_some_and(|it| it.contains("_test_")) {
             return Ok(());
         }
-        let refusal = |message: Message| Problem::new(Reason::Conflict, message);
         let (usages, unavailable) = self.usage_by_event(call, new).await?;
         let charges = Vec::from_iter(usages.into_iter().filter_map(|it| it.latest_charge).take(CHARGES_MAX));
         if charges.is_empty() {
             return match unavailable.first() {
-                Some(&event) => Err(refusal(message!("accounts.key_waits", event)).into()),
+                Some(&event) => Err(conflict(message!("accounts.key_waits", event))),
                 None => Ok(()),
             };
         }
@@ -125,11 +121,11 @@ impl MoneyAdmin {
                 Ok(false) => {}
                 Err(error) => {
                     let why = error.to_string();
-                    return Err(refusal(message!("accounts.key_untested", why)).into());
+                    return Err(conflict(message!("accounts.key_untested", why)));
                 }
             }
         }
-        Err(refusal(message!("accounts.key_foreign")).into())
+        Err(conflict(message!("accounts.key_foreign")))
     }
 
     /// Tests an account's credentials at its provider, with the form's changes applied. Stores nothing.
@@ -206,11 +202,11 @@ async fn validate(
     let account = to_stored(form, node, name, caller, &master)?;
     let provider = node.providers().open_stored(&account, &master).map_err(Problem::bad_request)?;
     let has_public_shop = node.providers().has_any_public_shop();
-    let lacks_key = |provider: &Provider| {
+    let lacks_refund_key = |provider: &Provider| {
         provider.live_account().is_some_and(|it| it.misses_refund_notices() && (has_public_shop || it.is_public()))
     };
-    // An account that has never had the key can still be edited.
-    if lacks_key(&provider) && !node.providers().get(&account.name).is_some_and(|it| lacks_key(&it)) {
+    // An account that has never had the key for refund notices can still be edited.
+    if lacks_refund_key(&provider) && !node.providers().get(&account.name).is_some_and(|it| lacks_refund_key(&it)) {
         return Err(Problem::bad_request(message!("accounts.v2_key").prefixed("api_v2_key")));
     }
     Ok(account)
@@ -247,8 +243,7 @@ pub async fn open_and_close(account: &LiveAccount, terms: PaymentTerms) -> Resul
 }
 
 async fn store(node: &LocalNode, account: &PutPaymentAccount) -> Answer<()> {
-    let put = Change::PutPaymentAccount(account.clone());
-    node.change_for_organiser(&account.organiser, put).await
+    node.change_for_organiser(&account.organiser, Change::PutPaymentAccount(account.clone())).await
 }
 
 async fn master_key(node: &LocalNode) -> Result<Arc<MasterKeys>, Problem> {
@@ -259,11 +254,8 @@ async fn master_key(node: &LocalNode) -> Result<Arc<MasterKeys>, Problem> {
 
 fn find(node: &LocalNode, name: &str, caller: &Caller) -> Result<PutPaymentAccount, Problem> {
     let map = node.map();
-    map.payment_accounts
-        .get(&name.to_ascii_lowercase())
-        .filter(|it| caller.can_access(&it.organiser))
-        .map(|it| (**it).clone())
-        .ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
+    let found = map.payment_accounts.get(&name.to_ascii_lowercase()).filter(|it| caller.can_access(&it.organiser));
+    found.map(|it| (**it).clone()).ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
 }
 
 fn is_operator(caller: &Caller) -> bool {

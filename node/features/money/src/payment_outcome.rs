@@ -3,7 +3,7 @@
 //! The provider and the payer's app know the return link, so the result has no personal data and opens no order.
 
 use futures::future::BoxFuture;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::orders::{ChargeDisposition, Payment, Stage};
 use onsale_engine::routing::Router as _;
 use onsale_engine::shops::{OWN_SHOP, is_own_shop};
@@ -45,14 +45,13 @@ impl MoneyAdmin {
             let own = self.node.shop_links.get().filter(|_| is_own_shop(Some(&self.node.parts.cluster), partner));
             let announced = self.node.router().shops().map(|it| it.of(partner, &organiser));
             let running = announced.iter().flatten().filter(|(_, is_running)| *is_running);
-            let shops = own
-                .map(|it| (&it.url, it.is_public))
-                .into_iter()
-                .chain(running.map(|(it, _)| (&it.url, it.is_public_url)));
-            let shop_url = shops.min_by_key(|(_, is_public)| !is_public).map(|(url, _)| url.clone());
+            // Prefer a public URL, and then this node's own shop.
+            let mut shops = Vec::from_iter(own.map(|shop| (&shop.url, shop.is_public)));
+            shops.extend(running.map(|(shop, _)| (&shop.url, shop.is_public_url)));
+            let shop_url = shops.into_iter().min_by_key(|(_, is_public)| !is_public).map(|(url, _)| url.clone());
             PaymentReturn {
                 outcome: payment.as_ref().map_or(Outcome::Unknown, outcome),
-                event: self.node.performance(id.event).unwrap_or_default().title("").to_owned(),
+                event: self.node.performance(SaleId(id.event)).unwrap_or_default().title("").to_owned(),
                 organiser,
                 shop_url,
             }
@@ -61,13 +60,13 @@ impl MoneyAdmin {
 }
 
 fn outcome(payment: &Payment) -> Outcome {
-    let kept = |disposition| {
+    let keeps_money = |disposition| {
         let mut charges = payment.charges.iter().filter(|it| it.disposition == disposition);
         charges.any(|it| it.refunded().saturating_add(it.owed()) < it.money.amount)
     };
     match payment.stage {
-        _ if kept(ChargeDisposition::Pays) => Outcome::Paid,
-        _ if kept(ChargeDisposition::Unmatched) => Outcome::InReview,
+        _ if keeps_money(ChargeDisposition::Pays) => Outcome::Paid,
+        _ if keeps_money(ChargeDisposition::Unmatched) => Outcome::InReview,
         _ if !payment.charges.is_empty() => Outcome::Refunded,
         _ if payment.is_processing() || payment.is_pending() => Outcome::Processing,
         Stage::Over if !payment.is_open => Outcome::Unpaid,

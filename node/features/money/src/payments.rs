@@ -23,7 +23,7 @@ use onsale_payments::signature::standard::Headers;
 use crate::MoneyAdmin;
 
 /// Providers' updates need no idempotency key, because repeating one changes nothing.
-const NO_KEY: IdempotencyKey = IdempotencyKey(0);
+const NO_KEY: IdempotencyKey = IdempotencyKey::NONE;
 
 pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::list_unmatched_payments);
@@ -114,31 +114,28 @@ impl MoneyAdmin {
         if payment.event == 0 {
             return Ok(());
         }
-        if !self.has_event(payment.event) {
+        let event_id = SaleId(payment.event);
+        if !self.has_event(event_id) {
             return Box::pin(self.store_unmatched(payment, &commands)).await;
         }
         for command in commands {
-            self.record_update(payment.event, command).await.inspect_err(|problem| {
-                tracing::warn!(%payment, %problem, "a payment update could not be recorded");
-            })?;
+            let result = self.send_update(event_id, command).await.and_then(|outcome| match outcome {
+                // For an unknown payment, a retry would change nothing.
+                Outcome::Done { .. } | Outcome::Rejected { rejection: Rejection::UnknownPayment, .. } => Ok(()),
+                failed => to_result(event_id, NO_KEY, failed).map(drop),
+            });
+            result
+                .inspect_err(|problem| tracing::warn!(%payment, %problem, "a payment update could not be recorded"))?;
         }
         Ok(())
     }
 
-    async fn record_update(&self, event_id: u64, command: Command<'static>) -> Result<(), Problem> {
-        match self.send_update(event_id, command).await? {
-            // For an unknown payment, a retry would change nothing.
-            Outcome::Done { .. } | Outcome::Rejected { rejection: Rejection::UnknownPayment, .. } => Ok(()),
-            failed => to_result(event_id, NO_KEY, failed).map(drop),
-        }
-    }
-
-    pub(crate) async fn send_update(&self, event_id: u64, command: Command<'static>) -> Result<Outcome, Problem> {
+    pub(crate) async fn send_update(&self, event_id: SaleId, command: Command<'static>) -> Result<Outcome, Problem> {
         self.node.require_level(command.kind().about().level)?;
         let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: NO_KEY, hash: 0, command };
         let mut encoded = Vec::with_capacity(256);
         record::encode(&request, &mut encoded).map_err(|_| too_long())?;
-        Ok(self.payment_updates.execute(SaleId(event_id), encoded.into()).await)
+        Ok(self.payment_updates.execute(event_id, encoded.into()).await)
     }
 
     /// Lists unfinished payments: unmatched money first, then pending refunds, then awaited payments.
@@ -155,7 +152,7 @@ impl MoneyAdmin {
     /// Refunds a charge that matches no order.
     pub(crate) async fn refund_charge(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         order: u128,
         reference: PaymentReference,
@@ -163,12 +160,10 @@ impl MoneyAdmin {
         if !self.has_event(event_id) {
             return self.refund_unmatched(event_id, order, reference).await;
         }
-        let order = OrderId(order);
-        self.node.command(event_id, key, Command::RefundCharge { order, reference }).await
+        self.node.command(event_id, key, Command::RefundCharge { order: OrderId(order), reference }).await
     }
 
-    /// Returns whether this node's cluster map has the event.
-    pub fn has_event(&self, event_id: u64) -> bool {
-        self.node.map().sales.contains_key(&event_id)
+    pub fn has_event(&self, event_id: SaleId) -> bool {
+        self.node.map().sales.contains_key(&event_id.0)
     }
 }

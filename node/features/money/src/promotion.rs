@@ -10,7 +10,7 @@ use onsale_api::operations::money::promotion::{GetShopFunnel, ListBuyingGroups};
 use onsale_api::table::Kind::{Count, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Table};
 use onsale_api::text::id_text;
-use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::order::OrderState;
 use onsale_domain::Sale;
 use onsale_domain::customers::visits::{GetVisits, Visits};
@@ -95,21 +95,22 @@ impl MoneyAdmin {
         members.sort_by_cached_key(|it| {
             (it.stage != GroupStage::Waiting, Reverse(it.until_ms), it.partner, it.group.clone())
         });
-        let rows = members.into_iter().map(|it| {
+        let rows = members.into_iter().map(|member| {
+            let outcome = match member.stage {
+                GroupStage::Waiting => "waiting",
+                GroupStage::Complete => "complete",
+                GroupStage::LetGo => "failed",
+            };
             vec![
-                Cell::Text(it.group),
-                event.partner(it.partner),
-                Cell::text(match it.stage {
-                    GroupStage::Waiting => "waiting",
-                    GroupStage::Complete => "complete",
-                    GroupStage::LetGo => "failed",
-                }),
-                Cell::count(it.buyers),
-                Cell::count(it.buyers_needed),
-                event.timestamp(it.until_ms as i64),
-                Cell::text(it.number + 1),
-                Cell::text(if it.is_paid { "paid" } else { "cancelled" }),
-                Cell::Text(id_text(it.order.0)),
+                Cell::Text(member.group),
+                event.partner(member.partner),
+                Cell::text(outcome),
+                Cell::count(member.buyers),
+                Cell::count(member.buyers_needed),
+                event.timestamp(member.until_ms as i64),
+                Cell::text(member.number + 1),
+                Cell::text(if member.is_paid { "paid" } else { "cancelled" }),
+                Cell::Text(id_text(member.order.0)),
             ]
         });
         let header = self.node.report_header("buying-groups", Some(&event));
@@ -120,7 +121,7 @@ impl MoneyAdmin {
     async fn get_shop_funnel(&self, call: &Call, GetShopFunnel { event_id, query }: GetShopFunnel) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
         let (replica, event) = self.node.event_facts(event_id).await?;
-        let (entry, query) = (self.node.event_entry(event_id)?, GetVisits { event: SaleId(event_id) });
+        let (entry, query) = (self.node.event_entry(event_id)?, GetVisits { event: event_id });
         let mut shops = self.node.query_organiser(&entry.organiser, &query).await?;
         shops.retain(|_, (_, visits)| visits.is_test == entry.test_mode);
         let (header, columns) = (self.node.report_header("shop-funnel", Some(&event)), Funnel::default().columns());
@@ -133,7 +134,7 @@ impl MoneyAdmin {
             let page =
                 self.node.read(&replica, |sale, _| Vec::from_iter(numbers.filter_map(|number| purchase(sale, number))));
             for (shop, at_ms) in page.await? {
-                orders += u64::from(shops.get(&shop).is_some_and(|it| at_ms + REPORT_DELAY_MS >= it.0));
+                orders += u64::from(shops.get(&shop).is_some_and(|(since_ms, _)| at_ms + REPORT_DELAY_MS >= *since_ms));
             }
         }
         let mut total = Visits::default();

@@ -7,14 +7,11 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operation::Reply;
 use onsale_api::operations::money::promotion::ListReferralLinks;
-use onsale_api::problem::Problem;
 use onsale_api::table::Kind::{Count, Money, Text};
 use onsale_api::table::{Cell, Column, Table};
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::administration::policy_query::GetPolicy;
-use onsale_domain::event::queries::EventQuery;
 use onsale_domain::money::referrals::report::{ReferredSales, SumReferrals};
-use onsale_engine::exchanges;
 
 use crate::MoneyAdmin;
 
@@ -41,8 +38,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 #[derive(Default)]
 struct Link {
     code: String,
-    /// The dates that still have the link, and their rates in millionths.
-    dates: Vec<u64>,
+    /// The events that still have the link, and their rates in millionths.
+    event_ids: Vec<SaleId>,
     rates: BTreeSet<u32>,
     sales: ReferredSales,
 }
@@ -56,30 +53,30 @@ impl MoneyAdmin {
         let request = self.node.admit_table(call, query.format)?;
         let event = self.node.event_entry(event_id)?;
         let mut links = BTreeMap::new();
-        for date in self.node.dates_in_scope(event_id, &event.organiser, query.series) {
-            add_date(&self.node, date, &mut links).await?;
+        for id in self.node.events_in_scope(event_id, &event.organiser, query.series) {
+            add_event(&self.node, id, &mut links).await?;
         }
         merge_late_orders(&mut links);
         let (map, shop) = (self.node.map(), self.node.shop_links.get().filter(|_| call.caller.reads_codes()));
         let rows = links.into_iter().map(|((_, currency, partner), link)| {
-            let money = |minor| currency.as_ref().map_or(Cell::Empty, |it| Cell::Money(minor, it.1));
+            let money = |minor| currency.as_ref().map_or(Cell::Empty, |(_, decimals)| Cell::Money(minor, *decimals));
             let partner = partner
                 .filter(|it| it.0 != 0)
                 .map(|PartnerId(id)| map.partners.get(&id).map_or_else(|| id.to_string(), |it| it.name.clone()));
             let rates = link.rates.iter().filter(|_| partner.is_some());
             let rates = Vec::from_iter(rates.map(|ppm| (f64::from(*ppm) / 10_000.0).to_string()));
-            let date = link.dates.iter().find(|it| **it == event_id).or(link.dates.last());
-            let url = shop.zip(date).map(|(shop, date)| link_url(&shop.url, *date, &link.code));
+            let linked_id = link.event_ids.iter().find(|it| **it == event_id).or(link.event_ids.last());
+            let url = shop.zip(linked_id).map(|(shop, id)| link_url(&shop.url, *id, &link.code));
             vec![
                 Cell::text(if call.caller.reads_codes() { link.code.as_str() } else { "(hidden)" }),
-                Cell::text(if date.is_some() { "active" } else { "ended" }),
+                Cell::text(if linked_id.is_some() { "active" } else { "ended" }),
                 partner.map_or(Cell::Empty, Cell::Text),
                 Cell::Text(rates.join(" / ")),
                 Cell::count(link.sales.orders),
                 Cell::count(link.sales.tickets),
                 money(link.sales.revenue),
                 money(link.sales.commission),
-                currency.as_ref().map_or(Cell::Empty, |it| Cell::text(&it.0)),
+                currency.as_ref().map_or(Cell::Empty, |(code, _)| Cell::text(code)),
                 url.map_or(Cell::Empty, Cell::Text),
             ]
         });
@@ -89,10 +86,10 @@ impl MoneyAdmin {
     }
 }
 
-async fn add_date(node: &LocalNode, date: u64, links: &mut BTreeMap<Key, Link>) -> Result<(), Problem> {
+async fn add_event(node: &LocalNode, event_id: SaleId, links: &mut BTreeMap<Key, Link>) -> Answer<()> {
     let (mut next, mut currency) = (Some(0), None);
     while let Some(first) = next {
-        let page = read(node, date, SumReferrals { first }).await?;
+        let page = node.event_query(event_id, SumReferrals { first }).await?;
         (next, currency) = (page.next, page.currency);
         for ((code, partner), sales) in page.sales {
             let link = links.entry((code.to_ascii_lowercase(), currency.clone(), partner)).or_default();
@@ -100,26 +97,22 @@ async fn add_date(node: &LocalNode, date: u64, links: &mut BTreeMap<Key, Link>) 
             link.sales.add(sales);
         }
     }
-    let (_, policy) = read(node, date, GetPolicy).await?;
+    let (_, policy) = node.event_query(event_id, GetPolicy).await?;
     for referral in &policy.referrals {
         let key = (referral.code.to_ascii_lowercase(), currency.clone(), Some(referral.partner));
         let link = links.entry(key).or_default();
         link.code.clone_from(&referral.code);
-        link.dates.push(date);
+        link.event_ids.push(event_id);
         link.rates.insert(referral.share_ppm);
     }
     Ok(())
 }
 
-async fn read<Q: EventQuery>(node: &LocalNode, date: u64, query: Q) -> Result<Q::Output, Problem> {
-    let result = Box::pin(exchanges::read(&**node.router(), SaleId(date), query)).await;
-    result.map_err(|reason| Problem::failed(reason, 0))?.map_err(Problem::rejected)
-}
-
 /// Counts the orders whose code has no terms, such as one from `DescribeOrder` after an exchange, in that code's row.
 fn merge_late_orders(links: &mut BTreeMap<Key, Link>) {
-    for key in Vec::from_iter(links.keys().filter(|key| key.2.is_none()).cloned()) {
+    for key in Vec::from_iter(links.keys().filter(|(.., partner)| partner.is_none()).cloned()) {
         let sales = links[&key].sales;
+        // A key without a partner sorts just before the others with the same code and currency.
         let next = links.range_mut(key.clone()..).nth(1);
         if let Some((_, link)) = next.filter(|(other, _)| other.0 == key.0 && other.1 == key.1) {
             link.sales.add(sales);
@@ -128,7 +121,7 @@ fn merge_late_orders(links: &mut BTreeMap<Key, Link>) {
     }
 }
 
-fn link_url(shop: &str, event_id: u64, code: &str) -> String {
+fn link_url(shop: &str, event_id: SaleId, code: &str) -> String {
     let field = serde_urlencoded::to_string([("", code)]).unwrap_or_default();
     format!("{}/r/{event_id}/{}", shop.trim_end_matches('/'), field.trim_start_matches('='))
 }

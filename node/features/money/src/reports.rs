@@ -11,6 +11,7 @@ use onsale_api::reports::Report;
 use onsale_api::requests::{Period, ReportQuery};
 use onsale_api::responses::SeatSales;
 use onsale_api::table::{Cell, Column, Kind, Row, Table};
+use onsale_core::ids::SaleId;
 use onsale_core::order::OrderState;
 use onsale_map::SaleEntry;
 use onsale_reports::tallies::{self, Tally};
@@ -56,7 +57,13 @@ impl MoneyAdmin {
         request.reply(self.event_report(&call.caller, event_id, Report::Entries, query).await?)
     }
 
-    async fn event_report(&self, caller: &Caller, event_id: u64, report: Report, query: ReportQuery) -> Answer<Table> {
+    async fn event_report(
+        &self,
+        caller: &Caller,
+        event_id: SaleId,
+        report: Report,
+        query: ReportQuery,
+    ) -> Answer<Table> {
         if query.until.is_some() && report != Report::Settlement {
             let reason = "until: applies only to the settlement. Use /v1/reports/accounting for the sales of a period";
             return Err(Problem::bad_request(reason).into());
@@ -105,8 +112,7 @@ impl MoneyAdmin {
             let orders = self.node.read(&replica, |sale, _| {
                 Vec::from_iter(numbers.filter_map(|number| sale.order(sale.nth_order(number)?)))
             });
-            let orders = orders.await?;
-            for order in orders.iter().filter(|it| it.state == OrderState::Paid) {
+            for order in orders.await?.iter().filter(|it| it.state == OrderState::Paid) {
                 let sold = order.seats.as_slice().iter();
                 runs.extend(sold.map(|run| {
                     [run.section.into(), run.first.into(), run.count.into(), order.channel.0.into(), order.placed_at_ms]
@@ -138,9 +144,9 @@ impl MoneyAdmin {
     fn comparison_events(
         &self,
         caller: &Caller,
-        event_id: u64,
-        selected: Option<Vec<u64>>,
-    ) -> Result<Vec<u64>, Problem> {
+        event_id: SaleId,
+        selected: Option<Vec<SaleId>>,
+    ) -> Result<Vec<SaleId>, Problem> {
         let dated_event = |event_id| {
             let event = self.node.event_entry(event_id).ok();
             let event = event.filter(|event| caller.can_access(&event.organiser));
@@ -156,11 +162,8 @@ impl MoneyAdmin {
         };
         let this = dated_event(event_id)?;
         if let Some(selected) = selected {
-            return selected
-                .into_iter()
-                .filter(|other| *other != event_id)
-                .map(|other| Ok(dated_event(other)?.sale_id))
-                .collect();
+            let others = selected.into_iter().filter(|other| *other != event_id);
+            return others.map(|other| dated_event(other).map(|_| other)).collect();
         }
         let is_earlier = |other: &SaleEntry| {
             (&other.organiser, &other.venue, other.test_mode) == (&this.organiser, &this.venue, this.test_mode)
@@ -171,13 +174,12 @@ impl MoneyAdmin {
         earlier.retain(is_earlier);
         earlier.sort_by_key(|event| std::cmp::Reverse(event.starts_at_ms));
         earlier.truncate(DEFAULT_COMPARED_EVENTS);
-        Ok(earlier.iter().map(|event| event.sale_id).collect())
+        Ok(earlier.iter().map(|event| SaleId(event.sale_id)).collect())
     }
 
     /// Returns the accounts of a period's settlement as table rows.
-    async fn settlement_rows(&self, event_id: u64, until: Option<String>) -> Answer<Vec<Row>> {
-        let period = Period { from: None, until };
-        let settlement = self.settlement(event_id, period).await?;
+    async fn settlement_rows(&self, event_id: SaleId, until: Option<String>) -> Answer<Vec<Row>> {
+        let settlement = self.settlement(event_id, Period { from: None, until }).await?;
         let rows = settlement.accounts.into_iter().map(|party| {
             // A former organiser has accounts with the same names as the current one's.
             let name = match party.organiser {

@@ -1,7 +1,7 @@
 //! Tracks the money at the counter. A `Till` is one cash session: a drawer from its opening to its final count.
 //!
 //! A command that moves money carries a [`Tender`], which names the clerk, session and payment method, and its sale
-//! records the amount. Reports add those records up.
+//! records the amount. Reports add those records up. A session's *owner* is the organiser that stores it.
 
 pub(crate) mod events;
 pub(crate) mod known;
@@ -16,6 +16,7 @@ use onsale_admin::commands::seller;
 use onsale_api::call::Caller;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_domain::box_office::tills::{CurrentSession, GetSession, Session};
 use onsale_domain::orders::till::{Method, Tender, counter_of};
 use onsale_engine::organisers::Freshness;
@@ -33,7 +34,7 @@ impl MoneyAdmin {
     /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
     ///
     /// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
-    pub fn current_tender<'a>(&'a self, caller: &'a Caller, event_id: u64, method: Method) -> BoxFuture<'a, Tender> {
+    pub fn current_tender<'a>(&'a self, caller: &'a Caller, event_id: SaleId, method: Method) -> BoxFuture<'a, Tender> {
         Box::pin(async move {
             let organiser = self.node.event_entry(event_id).map(|event| event.organiser).unwrap_or_default();
             let owners = self.node.record_owners(caller.organiser.as_deref());

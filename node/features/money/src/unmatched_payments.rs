@@ -30,8 +30,7 @@ impl MoneyAdmin {
     /// Stores a provider's updates about a payment for an unknown event.
     pub(crate) async fn store_unmatched(&self, payment: PaymentId, commands: &[Command<'_>]) -> Result<(), Problem> {
         for entry in map_entries(payment, commands) {
-            let put = self.node.parts.cluster.change_map(Change::PutStray(entry));
-            match put.await {
+            match self.node.parts.cluster.change_map(Change::PutStray(entry)).await {
                 Ok(_) => {}
                 Err(MapFailure::Rejected(MapRejection::SaleExists)) => {
                     let reason = "this node does not know the event yet. Try again shortly";
@@ -49,40 +48,31 @@ impl MoneyAdmin {
     }
 
     /// Lists the unmatched payments for one event ID, or for all.
-    pub fn unmatched_payments(&self, event_id: Option<u64>) -> Payments {
+    pub fn unmatched_payments(&self, event_id: Option<SaleId>) -> Payments {
         let map = self.node.map();
-        let matches = |id: &&UnmatchedId| event_id.is_none_or(|event_id| id.sale_id == event_id);
-        let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> = BTreeMap::new();
-        for (id, entry) in map.unmatched_payments.iter().filter(|(id, _)| matches(id)) {
-            let charges = orders.entry((id.sale_id, id.order)).or_default();
-            charges.push((id, entry));
+        let mut orders = BTreeMap::<_, Vec<(&UnmatchedId, &UnmatchedPayment)>>::new();
+        for (id, entry) in map.unmatched_payments.iter().filter(|(id, _)| event_id.is_none_or(|it| it.0 == id.sale_id))
+        {
+            orders.entry((SaleId(id.sale_id), id.order)).or_default().push((id, entry));
         }
         let unmatched = u32::try_from(orders.len()).unwrap_or(u32::MAX);
-        Payments {
-            open: 0,
-            owing: 0,
-            stopped: 0,
-            refused: Vec::new(),
-            unmatched,
-            payments: (orders.into_iter().take(ROWS_MAX))
-                .map(|((event_id, order), charges)| row(event_id, order, &charges))
-                .collect(),
-        }
+        let rows = orders.into_iter().take(ROWS_MAX).map(|((event_id, order), charges)| row(event_id, order, &charges));
+        Payments { open: 0, owing: 0, stopped: 0, refused: Vec::new(), unmatched, payments: rows.collect() }
     }
 
     /// Asks the provider to refund an unmatched charge.
     pub(crate) async fn refund_unmatched(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         order: u128,
         reference: PaymentReference,
     ) -> Answer<Applied> {
         let map = self.node.map();
         let matches = |id: &UnmatchedId| {
-            (id.sale_id, id.order) == (event_id, order) && id.charge.as_bytes() == reference.as_bytes()
+            (id.sale_id, id.order) == (event_id.0, order) && id.charge.as_bytes() == reference.as_bytes()
         };
         let Some((id, entry)) = map.unmatched_payments.iter().find(|(id, _)| matches(id)) else {
-            return Err(if map.unmatched_payments.keys().any(|id| id.sale_id == event_id) {
+            return Err(if map.unmatched_payments.keys().any(|id| id.sale_id == event_id.0) {
                 Problem::rejected(Rejection::UnknownPayment).into()
             } else {
                 Problem::unknown_event(event_id).into()
@@ -99,8 +89,7 @@ impl MoneyAdmin {
             is_part: false,
             parts: 0,
         };
-        let client = &self.node.provider_client;
-        let updates = client.settle(SaleId(event_id), &refund, terms).await;
+        let updates = self.node.provider_client.settle(event_id, &refund, terms).await;
         let Some(updates) = updates.filter(|updates| !updates.is_empty()) else {
             let reason = format!(
                 "the payment provider {:?} did not respond or refused the request. Try again later",
@@ -125,14 +114,14 @@ impl MoneyAdmin {
     /// Records that staff have refunded an unmatched charge in full.
     pub(crate) async fn mark_unmatched_refunded(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         order: u128,
         charge: Option<&str>,
         amount: Option<i64>,
     ) -> Answer<Applied> {
         let map = self.node.map();
         let candidates = Vec::from_iter(map.unmatched_payments.iter().filter(|(id, entry)| {
-            (id.sale_id, id.order) == (event_id, order)
+            (id.sale_id, id.order) == (event_id.0, order)
                 && charge.is_none_or(|charge| id.charge == charge.trim())
                 && amount.is_none_or(|amount| amount == entry.amount)
         }));
@@ -156,9 +145,8 @@ impl MoneyAdmin {
         self.update_unmatched(event_id, order, &updates).await
     }
 
-    async fn update_unmatched(&self, event_id: u64, order: u128, updates: &[Command<'_>]) -> Answer<Applied> {
-        let payment = PaymentId { event: event_id, order };
-        self.store_unmatched(payment, updates).await?;
+    async fn update_unmatched(&self, event_id: SaleId, order: u128, updates: &[Command<'_>]) -> Answer<Applied> {
+        self.store_unmatched(PaymentId { event: event_id.0, order }, updates).await?;
         // No sale applied a command, so there is no revision or log index to report.
         Ok(Applied {
             event_id,
@@ -215,10 +203,18 @@ fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
     entries
 }
 
-fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]) -> Payment {
-    let (provider, currency) = charges
-        .first()
-        .map_or((String::new(), String::new()), |(id, entry)| (id.provider.clone(), entry.currency.clone()));
+fn row(event_id: SaleId, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]) -> Payment {
+    let first = charges.first().map(|(id, entry)| (id.provider.clone(), entry.currency.clone()));
+    let (provider, currency) = first.unwrap_or_default();
+    let charges = charges.iter().map(|(id, entry)| Charge {
+        charge: id.charge.clone(),
+        amount: entry.amount,
+        currency: entry.currency.clone(),
+        state: "unmatched".to_owned(),
+        failed_refunds: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
+        provider: id.provider.clone(),
+        ..Charge::default()
+    });
     Payment {
         event_id: Some(event_id),
         order_id: id_text(order),
@@ -228,16 +224,6 @@ fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]
         currency,
         is_open: false,
         refusal: String::new(),
-        charges: (charges.iter())
-            .map(|(id, entry)| Charge {
-                charge: id.charge.clone(),
-                amount: entry.amount,
-                currency: entry.currency.clone(),
-                state: "unmatched".to_owned(),
-                failed_refunds: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
-                provider: id.provider.clone(),
-                ..Charge::default()
-            })
-            .collect(),
+        charges: charges.collect(),
     }
 }

@@ -6,12 +6,14 @@ use onsale_api::call::Answer;
 use onsale_api::operations::platform::catalogue::ListAttention;
 use onsale_api::responses::{Attention, Matter};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::attention::{KINDS, counts};
 
 use crate::PlatformAdmin;
 
 const ISSUES_MAX: usize = 100;
+const BOOKING_URGENCY: usize = 1;
 
 pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::attention);
@@ -28,9 +30,10 @@ impl PlatformAdmin {
             Vec::from_iter(ids)
         });
         for event in events {
-            let totals = match self.node.replica(event.sale_id) {
+            let event_id = SaleId(event.sale_id);
+            let totals = match self.node.replica(event_id) {
                 Ok(replica) => {
-                    let if_archived = |note: &ArchiveSummary| Some((note.attention, [0; 2]));
+                    let if_archived = |note: &ArchiveSummary| Some((note.attention, [0, 0]));
                     let read = |sale: &onsale_domain::Sale, now_ms| {
                         let awaited = u64::from(sale.awaited_places_at_cap());
                         let disowned = sale.disowned_orders().count() as u64;
@@ -49,17 +52,18 @@ impl PlatformAdmin {
                     continue;
                 }
             };
-            let at_cap = (("awaited_at_cap", Right::ReadOrders), awaited);
-            let reported = (("disowned_orders", Right::ReadOrders), disowned);
-            let lacks_font = without_font.contains(&event.sale_id);
-            let font = (("font_missing", Right::ManageEvents), u64::from(lacks_font));
-            let kinds = KINDS.into_iter().zip(totals).chain([at_cap, reported, font]);
+            // The kinds are in order of urgency.
+            let kinds = KINDS.into_iter().zip(totals).chain([
+                (("awaited_at_cap", Right::ReadOrders), awaited),
+                (("disowned_orders", Right::ReadOrders), disowned),
+                (("font_missing", Right::ManageEvents), u64::from(without_font.contains(&event_id))),
+            ]);
             for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {
                         what: kind,
                         count,
-                        event_id: event.sale_id,
+                        event_id,
                         name: event.name.clone(),
                         starts_at: self.node.view(&event).starts_at_local,
                     };
@@ -68,7 +72,7 @@ impl PlatformAdmin {
             }
         }
         let bookings = self.money.open_bookings(caller).await;
-        issues.extend(bookings.into_iter().map(|issue| (1, issue)));
+        issues.extend(bookings.into_iter().map(|issue| (BOOKING_URGENCY, issue)));
         let paused = self.messages.paused_mailings(caller).await;
         issues.extend(paused.into_iter().map(|issue| (KINDS.len(), issue)));
         issues.sort_by_key(|(urgency, _)| *urgency);

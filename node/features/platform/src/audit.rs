@@ -31,6 +31,7 @@ use onsale_audit::note::Signer;
 use onsale_audit::search::Search;
 use onsale_audit::trees::MerkleTrees;
 use onsale_auth::secret::random;
+use onsale_core::ids::SaleId;
 use onsale_engine::forward::ForwardedRequest;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{ExtendTrail, PutAuditKey};
@@ -47,9 +48,7 @@ pub(crate) type TreesByGroup = Arc<Mutex<BTreeMap<GroupId, MerkleTrees>>>;
 const HEADS_MAX: usize = 500;
 /// The most records in one response of an export.
 const LINES_MAX: u64 = 5_000;
-/// How long to wait for this node's copy of the cluster's audit log to catch up.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait for a group to have a leader.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
@@ -61,7 +60,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 }
 
 /// Names the event in a frozen sale's error, because a request for an export does not name one.
-fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
+fn name_frozen(refusal: Refusal, event_id: SaleId) -> Refusal {
     match refusal {
         Refusal::Problem(problem) if problem.is(Reason::SaleFrozen) => {
             let reason =
@@ -72,13 +71,16 @@ fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
     }
 }
 
-fn event_moved(event_id: u64) -> Problem {
+fn every_event(_event_id: SaleId) -> bool {
+    true
+}
+
+fn event_moved(event_id: SaleId) -> Problem {
     let reason = format!("event {event_id} moved to another group during the request. Try again");
     Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
 impl PlatformAdmin {
-    /// Returns whether a notification destination with this name exists.
     pub fn has_destination(&self, name: &str) -> bool {
         let mut destinations = self.node.parts.settings.destinations.iter();
         name == onsale_delivery::dispatcher::mail_servers::STORED_SERVER
@@ -92,10 +94,9 @@ impl PlatformAdmin {
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.node.check_event_owner(event_id, organiser)?;
         }
-        let visible_events = caller
-            .organiser
-            .as_ref()
-            .map(|_| map.actors().filter(|sale| caller.can_access(&sale.organiser)).map(|sale| sale.sale_id).collect());
+        let visible_events = caller.organiser.as_ref().map(|_| {
+            map.actors().filter(|sale| caller.can_access(&sale.organiser)).map(|sale| SaleId(sale.sale_id)).collect()
+        });
         let mut search = Search::new(query.clone(), caller.role, visible_events).map_err(Problem::bad_request)?;
         search.organiser = caller.organiser.as_deref().map(str::to_owned);
         let cluster_log = AuditLog::of_cluster(self.node.parts.cluster.audit_log());
@@ -124,18 +125,19 @@ impl PlatformAdmin {
         // A search that is limited to one organiser cannot see deleted events.
         let scope = if search.is_bound { AuditScope::Undeleted } else { AuditScope::All };
         let (map, mut search, mut archived) = (self.node.map(), search.clone(), Vec::new());
-        for (id, event) in &map.sales {
+        for event in map.sales.values() {
+            let id = SaleId(event.sale_id);
             if is_limited
                 && event.group == group
-                && search.wants_event(*id)
-                && let Ok(replica) = self.node.leading_replica(*id)
+                && search.wants_event(id)
+                && let Ok(replica) = self.node.leading_replica(id)
                 && let Some(period_ms) = replica.archived_audit_period_ms().await
             {
-                archived.push((*id, period_ms));
+                archived.push((id, period_ms));
             }
         }
         let skipped = search.skip_archived(&archived);
-        let wanted = |id: u64| search.wants_event(id) && !skipped.contains(&id);
+        let wanted = |id: SaleId| search.wants_event(id) && !skipped.contains(&id);
         let logs = self.audit_logs(group, scope, wanted).await?;
         Ok(blocking(move || search.run(&logs)).await?)
     }
@@ -150,8 +152,8 @@ impl PlatformAdmin {
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
             let path = format!("/v1/audit/groups/{group}/tree-heads");
-            let result = self.call_leader(|| self.record_all_tree_heads(group), "POST", &path, &call.credentials);
-            size = result.await?.size.max(size);
+            let local = || self.record_tree_heads_of(group, every_event);
+            size = self.call_leader(local, "POST", &path, &call.credentials).await?.size.max(size);
         }
         self.check_no_event_moved(&map)?;
         self.sign_cluster_log(&signer, size).await
@@ -171,15 +173,11 @@ impl PlatformAdmin {
         RecordTreeHeads { group_id }: RecordTreeHeads,
     ) -> Answer<RecordedTreeHeads> {
         let _permit = self.node.report_permit(&call.caller)?;
-        self.record_all_tree_heads(group_id).await
+        self.record_tree_heads_of(group_id, every_event).await
     }
 
-    /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
-    async fn record_all_tree_heads(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
-        self.record_tree_heads_of(group, |_| true).await
-    }
-
-    async fn record_tree_heads_of(&self, group: GroupId, wanted: impl Fn(u64) -> bool) -> Answer<RecordedTreeHeads> {
+    /// Records the tree head of each `wanted` audit log that has grown. A frozen sale keeps its earlier heads.
+    async fn record_tree_heads_of(&self, group: GroupId, wanted: impl Fn(SaleId) -> bool) -> Answer<RecordedTreeHeads> {
         let cluster = &self.node.parts.cluster;
         let logs = self.audit_logs(group, AuditScope::Unfrozen, wanted).await?;
         if group != ROOT_GROUP {
@@ -201,7 +199,7 @@ impl PlatformAdmin {
                 let logs = self.audit_logs(request.group, AuditScope::All, |id| id == event_id);
                 let logs = logs.await.map_err(|refusal| name_frozen(refusal, event_id))?;
                 let log = logs.into_iter().find(|log| log.name == name);
-                let assignment = self.node.map().assignment(event_id);
+                let assignment = self.node.map().assignment(event_id.0);
                 // If the event has moved to another group, an empty page would wrongly look like the end of its log.
                 if log.is_none() && assignment.is_some_and(|it| it.moves > 0 && it.group != request.group) {
                     return Err(event_moved(event_id).into());
@@ -215,7 +213,7 @@ impl PlatformAdmin {
                     Some(AuditLog::of_cluster(own))
                 } else {
                     // Only the leader knows whether this node is behind or the log ends earlier.
-                    self.audit_logs(ROOT_GROUP, AuditScope::All, |_| true).await?.pop()
+                    self.audit_logs(ROOT_GROUP, AuditScope::All, every_event).await?.pop()
                 }
             }
             None => {
@@ -237,7 +235,7 @@ impl PlatformAdmin {
         &self,
         group: GroupId,
         scope: AuditScope,
-        wanted: impl Fn(u64) -> bool,
+        wanted: impl Fn(SaleId) -> bool,
     ) -> Answer<Vec<AuditLog>> {
         self.node.check_group(group)?;
         let cluster = &self.node.parts.cluster;
@@ -246,17 +244,17 @@ impl PlatformAdmin {
             replica.read_barrier().await.map_err(|failure| self.node.read_failed(ReadFailure::Unproved(failure)))?;
             return Ok(vec![AuditLog::of_cluster(cluster.audit_log())]);
         }
-        let sales = self.node.router().sales.audit_logs(group, scope, |id| wanted(id.0)).await;
+        let sales = self.node.router().sales.audit_logs(group, scope, &wanted).await;
         let sales = sales.map_err(|failure| self.node.read_failed(failure))?;
         // A sale that is paused for a move is in neither group. If an event of this group is missing for that reason,
         // fail with an error that the caller retries.
         let map = cluster.map();
-        let mut expected = map.assignments.iter().filter(|(id, it)| it.group == group && wanted(**id));
-        let is_missing = |id: u64| sales.iter().all(|(sale, _)| sale.0 != id);
-        if expected.any(|(id, it)| it.moving.is_some() && is_missing(*id)) {
+        let mut expected = map.assignments.iter().filter(|(id, it)| it.group == group && wanted(SaleId(**id)));
+        let is_missing = |id: SaleId| sales.iter().all(|(sale, _)| *sale != id);
+        if expected.any(|(id, it)| it.moving.is_some() && is_missing(SaleId(*id))) {
             return Err(no_leader());
         }
-        Ok(sales.iter().flat_map(|(id, logs)| AuditLog::of_event(id.0, logs)).collect())
+        Ok(sales.iter().flat_map(|(id, logs)| AuditLog::of_event(*id, logs)).collect())
     }
 
     /// Fails if an event has changed groups since `before`. Groups are queried one by one, so both may have missed it.
@@ -267,12 +265,12 @@ impl PlatformAdmin {
         let moved =
             assignments.find(|(id, current)| before.assignment(**id).is_some_and(|it| it.came_by != current.came_by));
         match moved {
-            Some((event_id, _)) => Err(event_moved(*event_id)),
+            Some((event_id, _)) => Err(event_moved(SaleId(*event_id))),
             None => Ok(()),
         }
     }
 
-    /// Waits until this node's copy of the cluster's audit log has `size` records, and returns it.
+    /// Waits until the local copy has `size` records.
     async fn cluster_audit_log(&self, size: u64) -> Result<AuditLog, Problem> {
         let cluster = &self.node.parts.cluster;
         let mut versions = cluster.map_version();
@@ -292,25 +290,19 @@ impl PlatformAdmin {
         let cluster = &self.node.parts.cluster;
         if cluster.audit_log().secret().is_none() {
             let secret: [u8; 32] = random().map_err(internal)?;
-            let secret = secret.to_vec().into();
-            self.node.change_map(Change::PutAuditKey(PutAuditKey { secret })).await?;
+            self.node.change_map(Change::PutAuditKey(PutAuditKey { secret: secret.to_vec().into() })).await?;
         }
         let secret = cluster.audit_log().secret().ok_or_else(|| internal("the cluster has no audit key"))?;
         Ok(Signer::new(&secret))
     }
 
-    /// Runs `work` on a group's cached Merkle trees, on a blocking thread.
     async fn with_trees<T: Send + 'static>(
         &self,
         group: GroupId,
         work: impl FnOnce(&mut MerkleTrees) -> T + Send + 'static,
     ) -> Result<T, Problem> {
         let trees = Arc::clone(&self.audit_trees);
-        let work = move || {
-            let mut trees = lock(&trees);
-            work(trees.entry(group).or_default())
-        };
-        blocking(work).await
+        blocking(move || work(lock(&trees).entry(group).or_default())).await
     }
 
     /// Calls `local`, or sends the request to the group's leader. It retries during an election, because a request

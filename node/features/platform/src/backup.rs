@@ -1,4 +1,4 @@
-//! Shows, tests and changes the backup's destination.
+//! Shows, tests and changes the directory or bucket to which the backup is written.
 
 mod follow;
 mod recovery_file;
@@ -121,7 +121,7 @@ impl PlatformAdmin {
         service.ok_or_else(|| conflict(message!("backup.from_file")))
     }
 
-    /// Completes and tests typed settings. Returns them with the revision that they are based on.
+    /// Completes and tests an operator's settings. Returns them encrypted, with the change for the audit log.
     async fn tested_backup(&self, settings: BackupDestination) -> Answer<(PutBackup, DestinationChange)> {
         let service = Arc::clone(self.changeable_backup()?);
         let mut settings = settings.checked()?;

@@ -7,6 +7,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{ClockState, ClockStatus};
 use onsale_api::text::time_text;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_engine::clock::NodeClock;
 
 use crate::PlatformAdmin;
@@ -77,10 +78,10 @@ impl PlatformAdmin {
         (status.state == ClockState::Provisional).then(|| format!("{:+} {unit}", size.round() as i64))
     }
 
-    /// Returns the IDs of the events whose own clock is ahead of this node's.
+    /// Lists the events whose own clock is ahead of this node's.
     pub(crate) fn events_ahead(&self) -> Vec<String> {
         let events = self.node.router().clock().map(|clock| clock.events_ahead());
-        events.iter().flatten().map(u64::to_string).collect()
+        events.iter().flatten().map(SaleId::to_string).collect()
     }
 
     fn clock_of(&self, node_id: u64) -> Answer<&NodeClock> {

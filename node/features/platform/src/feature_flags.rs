@@ -11,6 +11,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SetRelease;
 use onsale_api::responses::{ReleaseList, ReleaseView};
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::PutRelease;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{FEATURE_FLAGS_MAX, Map, MapRejection};
@@ -51,7 +52,7 @@ impl PlatformAdmin {
                 percent: f64::from(put.buckets) / 100.0,
                 value: put.value,
                 channels: put.channels.clone(),
-                event_ids: put.sale_ids.clone(),
+                event_ids: put.sale_ids.iter().map(|id| SaleId(*id)).collect(),
                 tolerance: put.tolerance,
                 returned: rollback,
                 on: window.map(|[_, on]| on),
@@ -80,7 +81,6 @@ impl PlatformAdmin {
     }
 }
 
-/// Builds the change, and checks that its events and channels exist.
 fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> {
     let mut seed = [0; 16];
     SystemRandom::new().fill(&mut seed).map_err(|_| internal("the system's random number generator failed"))?;
@@ -91,7 +91,7 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
         return Err(Problem::new(Reason::Conflict, reason).permanent());
     }
     let mut events = request.event_ids.iter().flatten();
-    if let Some(event) = events.find(|event| !map.sales.contains_key(event)) {
+    if let Some(event) = events.find(|event| !map.sales.contains_key(&event.0)) {
         return Err(Problem::unknown_event(*event));
     }
     let is_used = |channel: &u16| map.partners.values().any(|it| it.channel == *channel);

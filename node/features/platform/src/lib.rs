@@ -1,4 +1,4 @@
-//! Running the cluster: nodes, upgrades, backups, recovery, audit logs, and the checks of what all other subjects store.
+//! Running the cluster: nodes, upgrades, backups, recovery, audit logs, and checks for problems and unsafe settings.
 
 mod attention;
 mod audit;
@@ -41,7 +41,6 @@ pub struct PlatformAdmin {
     money: Arc<MoneyAdmin>,
     messages: Arc<MessageAdmin>,
     events: Arc<EventAdmin>,
-    /// The Merkle trees over each group's audit log.
     audit_trees: audit::TreesByGroup,
     problems: problems::State,
     migration: OnceLock<Arc<migration::Migration>>,
@@ -67,6 +66,10 @@ impl PlatformAdmin {
             migration: Default::default(),
             sale_rehearsals: Default::default(),
         }
+    }
+
+    fn leads_group(&self, group: onsale_map::GroupId) -> bool {
+        self.node.parts.cluster.leader(group) == Some(self.node.parts.cluster.node_id())
     }
 }
 

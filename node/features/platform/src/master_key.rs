@@ -18,7 +18,7 @@ use onsale_api::master_key::{MasterKey, NodeKey, key_name};
 use onsale_api::operations::platform::master_key::{GetMasterKey, RevokeLinks, StartKeyRotation};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::command::Service;
 use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
 use onsale_engine::privacy::MasterKeys;
@@ -51,8 +51,8 @@ fn conflict(reason: impl ToString) -> Refusal {
 fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64]) -> NodeKey {
     let state = match &status {
         None => "unreachable",
-        // Key ID 0 means that the node uses no key. `file_key_ids` lists the keys in its master key file.
         Some(it) if !it.is_ready => "not_ready",
+        // Key ID 0 means that the node uses no key. `file_key_ids` lists the keys in its master key file.
         Some(it) if it.key_id == 0 && it.file_key_ids.is_empty() => "no_key",
         Some(it) if it.is_mismatched || key_ids.last() != Some(&it.key_id) => "wrong_key",
         Some(it) if !it.file_key_ids.contains(&it.key_id) => "not_in_file",
@@ -67,7 +67,7 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
         state: state.into(),
         new_key_id: new_key.map(key_name),
         remaining: status.remaining,
-        unread_events: status.unread_event_ids,
+        unread_events: status.unread_event_ids.into_iter().map(SaleId).collect(),
         file_error: Some(status.file_error).filter(|reason| !reason.is_empty()),
     }
 }
@@ -161,8 +161,7 @@ impl PlatformAdmin {
     }
 
     async fn put_keyring(&self, master: &MasterKeys, shop_key: Option<PutKey>) -> Answer<MasterKey> {
-        let keyring = Some(master.keyring().clone());
-        let change = Change::PutKeyring(PutKeyring { keyring, shop_key });
+        let change = Change::PutKeyring(PutKeyring { keyring: Some(master.keyring().clone()), shop_key });
         let result = self.node.parts.cluster.change_map(change).await;
         result.map_err(|failure| match failure {
             MapFailure::Rejected(MapRejection::KeyExists) => {
@@ -208,7 +207,7 @@ impl PlatformAdmin {
             due = Instant::now() + CHECK_INTERVAL;
             let key_status = status(&**self.node.router()).await;
             mismatch.set(key_status.is_mismatched.into());
-            // Rewrap if data remains under an old key, this node has a key (ID 0 means none), and a keyring exists.
+            // Key ID 0 means that this node has no key.
             if key_status.remaining > 0
                 && key_status.key_id != 0
                 && keyring.is_some()
@@ -221,8 +220,7 @@ impl PlatformAdmin {
 
     async fn rewrap(&self, master: &MasterKeys) {
         let (cluster, map) = (&self.node.parts.cluster, self.node.map());
-        let leads = |group| cluster.leader(group) == Some(cluster.node_id());
-        if leads(ROOT_GROUP) {
+        if self.leads_group(ROOT_GROUP) {
             for (context, secret) in stored_secrets(&map) {
                 if let Some(replace) = master.reencrypt_secret(&context, secret)
                     && let Err(error) = cluster.change_map(Change::ReplaceSecret(replace)).await
@@ -234,7 +232,7 @@ impl PlatformAdmin {
         for sale in self.node.router().sales.actors() {
             // Rewrap the sales that this node leads, whose data belongs to this keyring, and that have at least one
             // record under another key than the current one.
-            if leads(sale.group())
+            if self.leads_group(sale.group())
                 && matches!(envelope_keys(&sale, master.key_id()).await, Some((Some(first), 1..)) if first == master.id())
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
@@ -245,7 +243,7 @@ impl PlatformAdmin {
     }
 
     async fn rewrap_event(&self, replica: &SaleHandle, master: &MasterKeys) -> Answer<()> {
-        let event_id = replica.id().0;
+        let event_id = replica.id();
         // The number of entries ever stored, including erased ones.
         let end = self.node.read(replica, |sale, _| sale.vault().total_stored()).await?;
         for from in (0..end).step_by(BATCH as usize) {
@@ -265,7 +263,7 @@ impl PlatformAdmin {
                 }
             }
             if !keys.is_empty() {
-                self.node.run_for_actor(event_id, IdempotencyKey(0), Service::RewrapEnvelopes { keys }).await?;
+                self.node.run_for_actor(event_id, IdempotencyKey::NONE, Service::RewrapEnvelopes { keys }).await?;
             }
         }
         Ok(())

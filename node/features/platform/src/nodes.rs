@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all};
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, NewNode};
+use onsale_api::call::Answer;
 use onsale_api::operation::{MessageIds, Reply};
 use onsale_api::operations::platform::nodes::{
     DrainNode, GetLogFilter, GetSampling, ListGroups, ListNodes, PromoteNode, RebuildReplica, RemoveNode, ReplaceNode,
     SetLogFilter, SetNodeAddresses, SetSampling, TakeSnapshot, TransferLeadership,
 };
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::Transfer;
+use onsale_api::requests::{Join, Transfer};
 use onsale_api::responses::{FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
 use onsale_cluster::{DigestStatus, GroupStatus, ReplicaState};
 use onsale_log::v1::PutNode;
@@ -43,40 +43,28 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 
 impl PlatformAdmin {
     async fn get_log_filter(&self, _: &Call, GetLogFilter { node_id }: GetLogFilter) -> Answer<LogFilter> {
-        self.log_filter(node_id, None)
+        self.node.require_local(node_id)?;
+        Ok(LogFilter { filter: self.node.parts.logs.filter() })
     }
 
     async fn set_log_filter(&self, _: &Call, SetLogFilter { node_id, body }: SetLogFilter) -> Answer<LogFilter> {
-        self.log_filter(node_id, Some(body.filter))
-    }
-
-    /// Returns a node's log filter, after setting it if one is given.
-    fn log_filter(&self, node_id: u64, filter: Option<String>) -> Answer<LogFilter> {
         self.node.require_local(node_id)?;
-        let logs = &self.node.parts.logs;
-        if let Some(filter) = filter {
-            logs.set_filter(&filter).map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
-            tracing::info!(filter, "the log filter was changed");
-        }
+        let (logs, filter) = (&self.node.parts.logs, body.filter);
+        logs.set_filter(&filter).map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
+        tracing::info!(filter, "the log filter was changed");
         Ok(LogFilter { filter: logs.filter() })
     }
 
     async fn get_trace_sampling(&self, _: &Call, GetSampling { node_id }: GetSampling) -> Answer<Sampling> {
-        self.trace_sampling(node_id, None)
+        self.node.require_local(node_id)?;
+        Ok(Sampling { ratio: self.node.parts.tracer.ratio() })
     }
 
     async fn set_trace_sampling(&self, _: &Call, SetSampling { node_id, body }: SetSampling) -> Answer<Sampling> {
-        self.trace_sampling(node_id, Some(body.ratio))
-    }
-
-    /// Returns a node's trace sampling ratio, after setting it if one is given.
-    fn trace_sampling(&self, node_id: u64, ratio: Option<f64>) -> Answer<Sampling> {
         self.node.require_local(node_id)?;
-        let tracer = &self.node.parts.tracer;
-        if let Some(ratio) = ratio {
-            tracer.set_ratio(ratio).map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
-            tracing::info!(ratio, "the trace sampling ratio was changed");
-        }
+        let (tracer, ratio) = (&self.node.parts.tracer, body.ratio);
+        tracer.set_ratio(ratio).map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
+        tracing::info!(ratio, "the trace sampling ratio was changed");
         Ok(Sampling { ratio: tracer.ratio() })
     }
 
@@ -124,7 +112,7 @@ impl PlatformAdmin {
     }
 
     /// Adds a node as a learner. Repeating the request with the same addresses succeeds.
-    pub fn add_node(&self, node: NewNode) -> BoxFuture<'_, Answer<()>> {
+    pub fn add_node(&self, node: Join) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
             let cluster = &self.node.parts.cluster;
             let map = cluster.map();
@@ -132,20 +120,14 @@ impl PlatformAdmin {
                 let same = existing.peer_address == node.peer_address
                     && existing.partner_address == node.partner_address
                     && existing.http_address == node.http_address;
-                return if same {
-                    Ok(())
-                } else {
-                    Err(Problem::new(
-                        Reason::AlreadyExists,
-                        "the cluster already has a node with this ID and different addresses. \
-                         For a new node, choose another ID. If that node has moved, use `onsale \
-                          ctl nodes set-address`; if it lost its data, use `onsale ctl nodes \
-                          replace`",
-                    )
-                    .with("node_id", node.node_id)
-                    .with("peer_address", &existing.peer_address)
-                    .into())
-                };
+                if same {
+                    return Ok(());
+                }
+                let reason = "the cluster already has a node with this ID and different addresses. For a new node, \
+                              choose another ID. If that node has moved, use `onsale ctl nodes set-address`; if it \
+                              lost its data, use `onsale ctl nodes replace`";
+                let problem = Problem::new(Reason::AlreadyExists, reason).with("node_id", node.node_id);
+                return Err(problem.with("peer_address", &existing.peer_address).into());
             }
             if self.node.speaks_tls() && map.has_removed(node.node_id) {
                 let reason = "node_id: this node was removed, and adding its ID again would make its old certificate valid. \
@@ -239,17 +221,14 @@ impl PlatformAdmin {
         let groups = std::iter::once(root).chain(sale_groups).map(|view| {
             let group = view.group_id;
             let check = digests.get(&group);
+            let stopped = check.filter(|check| check.is_stopped());
             match local_status(group) {
                 Some(status) => with_replica(view, cluster.node_id(), status, check),
                 // No replica runs here. This node is still listed if its replica was stopped because its state differed
                 // from the others'.
                 None => GroupView {
                     leader: cluster.leader(group),
-                    members: check
-                        .filter(|check| check.is_stopped())
-                        .map(|check| stopped_member(cluster.node_id(), *check))
-                        .into_iter()
-                        .collect(),
+                    members: Vec::from_iter(stopped.map(|check| stopped_member(cluster.node_id(), *check))),
                     ..view
                 },
             }
@@ -288,7 +267,6 @@ impl PlatformAdmin {
     }
 }
 
-/// Describes a replica that was stopped because its state differed from that of the others.
 fn stopped_member(node_id: NodeId, check: DigestStatus) -> MemberView {
     let (digest, digest_index) = digest_status(check);
     MemberView { node_id, state: "stopped".into(), digest: digest.into(), digest_index, ..MemberView::default() }
@@ -304,7 +282,7 @@ fn digest_status(check: DigestStatus) -> (&'static str, Option<u64>) {
     }
 }
 
-/// Adds this node's replica to a group's view. A leader also knows how far the other replicas lag.
+/// Adds this node's replica to a group's view. A leader also knows the others' lag.
 fn with_replica(view: GroupView, node_id: NodeId, status: &GroupStatus, check: Option<&DigestStatus>) -> GroupView {
     let (digest, digest_index) = check.map_or(("", None), |check| digest_status(*check));
     let own = MemberView {
@@ -343,7 +321,7 @@ fn with_replica(view: GroupView, node_id: NodeId, status: &GroupStatus, check: O
 
 /// Takes the leader, term, membership and lag from each group's leader, and each replica's state from its own node.
 fn merge(local: GroupList, responses: Vec<(u64, Option<GroupList>)>) -> GroupList {
-    let mut merged: BTreeMap<u32, GroupView> = BTreeMap::new();
+    let mut merged: BTreeMap<GroupId, GroupView> = BTreeMap::new();
     let mut silent_nodes = Vec::new();
     let mut lists = vec![local];
     for (node_id, response) in responses {
@@ -354,9 +332,7 @@ fn merge(local: GroupList, responses: Vec<(u64, Option<GroupList>)>) -> GroupLis
     }
     for view in lists.into_iter().flat_map(|list| list.groups) {
         match merged.get_mut(&view.group_id) {
-            None => {
-                merged.insert(view.group_id, view);
-            }
+            None => _ = merged.insert(view.group_id, view),
             Some(group) => merge_group(group, view),
         }
     }
@@ -378,8 +354,7 @@ fn merge_group(group: &mut GroupView, view: GroupView) {
         group.members_changing = view.members_changing;
     }
     for member in view.members {
-        let mut known = group.members.iter_mut();
-        match known.find(|existing| existing.node_id == member.node_id) {
+        match group.members.iter_mut().find(|existing| existing.node_id == member.node_id) {
             None => group.members.push(member),
             Some(existing) => {
                 let lag = existing.lag.or(member.lag);

@@ -1,10 +1,12 @@
-//! Tells the cluster whether an event that this node leads is in an on-sale, so that automatic repair waits for its end.
+//! Tells the cluster whether an event that this node leads is in an *on-sale*, the rush around its opening or while
+//! visitors queue. The automatic repair after a node's loss waits until that is over.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Phase;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::offer;
@@ -34,9 +36,9 @@ impl PlatformAdmin {
 
     async fn leads_on_sale(&self) -> bool {
         let (map, now_ms) = (self.node.map(), self.node.now_ms());
-        for (event_id, entry) in &map.sales {
+        for entry in map.sales.values() {
             if !entry.test_mode
-                && let Ok(replica) = self.node.leading_replica(*event_id)
+                && let Ok(replica) = self.node.leading_replica(SaleId(entry.sale_id))
             {
                 let read = replica.read_or_cached(
                     move |sale, _| {

@@ -28,7 +28,7 @@ impl PlatformAdmin {
                 (_, None) => "active",
             };
             OrganiserActor {
-                actor_id: entry.sale_id,
+                actor_id: SaleId(entry.sale_id),
                 organiser: entry.organiser.clone(),
                 group_id: entry.group,
                 state: state.into(),
@@ -53,14 +53,13 @@ impl PlatformAdmin {
         self.events.unfreeze(replica).await
     }
 
-    fn leading_organiser(&self, actor_id: u64) -> Answer<SaleHandle> {
-        let cluster = &self.node.parts.cluster;
-        let Some(group) = self.node.map().organisers.get(&actor_id).map(|it| it.group) else {
+    fn leading_organiser(&self, actor_id: SaleId) -> Answer<SaleHandle> {
+        let Some(group) = self.node.map().organisers.get(&actor_id.0).map(|it| it.group) else {
             let reason = "no organiser has this actor ID. See `onsale ctl organisers list`";
             return Err(Problem::new(Reason::UnknownPath, reason).into());
         };
-        match self.node.router().assigned_actor(SaleId(actor_id)) {
-            Some(replica) if cluster.leader(group) == Some(cluster.node_id()) => Ok(replica),
+        match self.node.router().assigned_actor(actor_id) {
+            Some(replica) if self.leads_group(group) => Ok(replica),
             _ => Err(self.node.redirect_to_leader(group)),
         }
     }

@@ -23,6 +23,7 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::platform::problems::ListProblems;
 use onsale_api::platform_problems::{PlatformProblem, PlatformProblems};
+use onsale_core::ids::SaleId;
 use onsale_log::peer::v1::ProblemReport;
 use onsale_post::Language;
 use prometheus::Registry;
@@ -144,7 +145,7 @@ impl PlatformAdmin {
     }
 
     /// Returns the events whose PDFs have lacked a font on any node.
-    pub(crate) fn events_without_font(&self) -> BTreeSet<u64> {
+    pub(crate) fn events_without_font(&self) -> BTreeSet<SaleId> {
         let found = EVENT_WITHOUT_FONT.find(&self.node.parts.cluster.problem_reports());
         found.subjects.iter().filter_map(|id| id.parse().ok()).collect()
     }
@@ -162,7 +163,7 @@ impl PlatformAdmin {
     fn describe_problem(&self, kind: Kind, found: &Findings, language: &Language) -> PlatformProblem {
         let map = self.node.map();
         kind.describe(found, language, |id| {
-            let name = format!("{} #{id}", map.sales.get(&id)?.name);
+            let name = format!("{} #{id}", map.sales.get(&id.0)?.name);
             Some(if kind == Kind::REHEARSAL_FAILED {
                 format!("{name} ({})", self.failed_step_titles(id, language))
             } else {
@@ -188,7 +189,7 @@ impl Kind {
         self,
         found: &Findings,
         language: &Language,
-        name_event: impl Fn(u64) -> Option<String>,
+        name_event: impl Fn(SaleId) -> Option<String>,
     ) -> PlatformProblem {
         let subjects = Vec::from_iter(found.subjects.iter().filter(|it| !it.is_empty()).cloned());
         let nodes = Vec::from_iter(found.nodes.iter().map(u64::to_string));
@@ -199,7 +200,7 @@ impl Kind {
             language.list(&Vec::from_iter(subjects.iter().map(|it| explain_shop(it, language))))
         } else if [Kind::TEST_ACCOUNT, Kind::MONEY_UNMATCHED, Kind::REHEARSAL_FAILED].contains(&self) {
             language.list(&Vec::from_iter(subjects.iter().map(|id| {
-                let name = id.parse::<u64>().ok().and_then(&name_event);
+                let name = id.parse::<SaleId>().ok().and_then(&name_event);
                 name.unwrap_or_else(|| format!("#{id}"))
             })))
         } else {
@@ -238,7 +239,7 @@ mod tests {
         let (languages, mut found) = (onsale_post::Languages::default(), Findings::default());
         found.subjects.extend(["1", "2"].map(String::from));
         for kind in [Kind::TEST_ACCOUNT, Kind::MONEY_UNMATCHED, Kind::REHEARSAL_FAILED] {
-            let problem = kind.describe(&found, languages.find("en"), |id| (id == 1).then(|| "Gala".to_owned()));
+            let problem = kind.describe(&found, languages.find("en"), |id| (id.0 == 1).then(|| "Gala".to_owned()));
             assert!(problem.cause.contains("Gala, #2"), "{}", problem.cause);
             assert_eq!(problem.subjects, ["1", "2"]);
         }

@@ -57,9 +57,9 @@ impl PlatformAdmin {
     }
 
     /// Replaces the state of an event that this node leads, by moving it to another group.
-    pub(crate) async fn rewrite_event(&self, event_id: u64, rewrite: Rewrite) -> Answer<()> {
+    pub(crate) async fn rewrite_event(&self, event_id: SaleId, rewrite: Rewrite) -> Answer<()> {
         let to = target(&self.node.map(), event_id)?;
-        let result = self.node.parts.mover.rewrite_sale(SaleId(event_id), to, rewrite).await;
+        let result = self.node.parts.mover.rewrite_sale(event_id, to, rewrite).await;
         result.map(drop).map_err(|failure| match failure {
             // Leaders are rebalanced just after a restore. Nothing has changed, so the caller can retry.
             MoveFailure::Undone(cause) if cause.contains("no longer leads") => no_leader(),
@@ -69,10 +69,10 @@ impl PlatformAdmin {
 }
 
 /// Returns the other sale group with the fewest events.
-fn target(map: &Map, event_id: u64) -> Result<GroupId, Problem> {
+fn target(map: &Map, event_id: SaleId) -> Result<GroupId, Problem> {
     let assignment = map
-        .assignment(event_id)
-        .filter(|_| map.sales.contains_key(&event_id))
+        .assignment(event_id.0)
+        .filter(|_| map.sales.contains_key(&event_id.0))
         .ok_or_else(|| Problem::unknown_event(event_id))?;
     if assignment.moving.is_some() {
         return Err(Problem::new(Reason::Busy, "the event is still being moved. Try again in a few seconds"));

@@ -4,6 +4,7 @@
 //! reinstating ──► comparing ──► resuming the backup ──► done
 //! ```
 //!
+//! *Reinstating* brings back the orders that were lost, and *comparing* checks the payments against their providers.
 //! A restore reinstates before it writes the data, and each group's leader does so after a takeover. The root group's
 //! leader takes the other steps. All of them can be repeated, and the map records the progress, so neither a crash nor
 //! an election interrupts them. Until the last, both transports refuse sales and scans.
@@ -25,6 +26,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::recovery::{LastRecovery, RecoveryKind, RecoveryReport};
 use onsale_api::timestamp;
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::{Recovery, RecoveryNote, RecoveryStep};
 use onsale_map::{MapRejection, ROOT_GROUP, add_recovery_notes};
 use tokio::time::{Instant, sleep, timeout};
@@ -48,8 +50,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 
 /// What this node remembers while a step lasts.
 struct Attempt {
-    /// The recovery's start, and the step.
-    of: (u64, RecoveryStep),
+    /// The recovery's start time, and the step.
+    step_id: (u64, RecoveryStep),
     since: Instant,
     failing_since: Option<Instant>,
     old_backup: Option<OldBackup>,
@@ -73,10 +75,10 @@ impl PlatformAdmin {
             };
             // Another takeover replaces the record when it has finished.
             if cluster.ready() && cluster.takeover_term() == map.fencing.term {
-                let of = (recovery.started_at_ms, recovery.step());
-                last.take_if(|it| it.of != of);
+                let step_id = (recovery.started_at_ms, recovery.step());
+                last.take_if(|it| it.step_id != step_id);
                 let attempt = last.get_or_insert_with(|| Attempt {
-                    of,
+                    step_id,
                     since: Instant::now(),
                     failing_since: None,
                     old_backup: None,
@@ -136,10 +138,6 @@ impl PlatformAdmin {
         sleep(IDLE_INTERVAL).await;
     }
 
-    fn leads_group(&self, group: u32) -> bool {
-        self.node.parts.cluster.leader(group) == Some(self.node.parts.cluster.node_id())
-    }
-
     /// Changes the record, if it is still in the step of `seen`.
     async fn update_recovery(&self, seen: &Recovery, edit: impl Fn(&mut Recovery) + Send + Sync) -> anyhow::Result<()> {
         for _ in 0..UPDATE_ATTEMPTS {
@@ -192,8 +190,8 @@ impl PlatformAdmin {
     fn last_recovery(&self) -> LastRecovery {
         let map = self.node.map();
         let mut recovery = map.recovery.as_deref().map(RecoveryReport::new);
-        let describe = |id: u64| {
-            let event = map.sales.get(&id)?;
+        let describe = |id: SaleId| {
+            let event = map.sales.get(&id.0)?;
             let start = (event.starts_at_ms > 0).then(|| format!(", {}", timestamp::format(event.starts_at_ms)));
             Some(format!("{:?}{}", event.name, start.unwrap_or_default()))
         };
@@ -213,12 +211,6 @@ impl PlatformAdmin {
         )
     }
 
-    /// Returns whether a recovery waits for a person, and whether its report does.
-    pub(crate) fn recovery_problems(&self) -> (bool, bool) {
-        let map = self.node.map();
-        map.recovery.as_deref().map(|it| (!it.obstacle.is_empty(), has_open_decisions(it))).unwrap_or_default()
-    }
-
     /// Ends a step that waits for the operator, or cannot end by itself.
     async fn continue_recovery(&self, _: &Call, ResumeRecovery { body }: ResumeRecovery) -> Answer<LastRecovery> {
         let Some(recovery) = self.node.map().recovery.clone().filter(|it| !it.obstacle.is_empty()) else {
@@ -234,7 +226,7 @@ impl PlatformAdmin {
             );
             return Err(Problem::bad_request(reason).into());
         }
-        let skipped = decision(0, format!("an operator skipped a step that had failed: {}", recovery.obstacle));
+        let skipped = decision(format!("an operator skipped a step that had failed: {}", recovery.obstacle));
         let edit = |it: &mut Recovery| add_recovery_notes(it, (!is_review).then(|| skipped.clone()));
         self.advance_recovery(&recovery, edit).await.map_err(update_failed)?;
         Ok(self.last_recovery())
@@ -251,11 +243,11 @@ impl PlatformAdmin {
 }
 
 /// Follows each `event ID` of a line with the event's description, if it has one.
-fn name_events(text: &str, describe: impl Fn(u64) -> Option<String>) -> String {
+fn name_events(text: &str, describe: impl Fn(SaleId) -> Option<String>) -> String {
     let mut named = String::new();
     for part in text.split_inclusive("event ") {
         let (id, rest) = part.split_at(part.bytes().take_while(u8::is_ascii_digit).count());
-        match id.parse::<u64>().ok().filter(|_| !named.is_empty()).and_then(&describe) {
+        match id.parse::<SaleId>().ok().filter(|_| !named.is_empty()).and_then(&describe) {
             Some(description) => named.extend([id, " (", description.as_str(), ")", rest]),
             None => named.push_str(part),
         }
@@ -267,7 +259,7 @@ fn is_same_step(one: &Recovery, other: &Recovery) -> bool {
     (one.started_at_ms, one.step) == (other.started_at_ms, other.step)
 }
 
-fn has_open_decisions(recovery: &Recovery) -> bool {
+pub(crate) fn has_open_decisions(recovery: &Recovery) -> bool {
     !recovery.is_acknowledged && recovery.notes.iter().any(|it| it.needs_action)
 }
 
@@ -275,8 +267,8 @@ fn note(text: String) -> RecoveryNote {
     RecoveryNote { sale_id: 0, text, needs_action: false }
 }
 
-fn decision(sale_id: u64, text: String) -> RecoveryNote {
-    RecoveryNote { sale_id, text, needs_action: true }
+fn decision(text: String) -> RecoveryNote {
+    RecoveryNote { sale_id: 0, text, needs_action: true }
 }
 
 fn update_failed(error: anyhow::Error) -> Refusal {
@@ -285,7 +277,7 @@ fn update_failed(error: anyhow::Error) -> Refusal {
         .map_or_else(|other| Problem::new(Reason::Busy, other.to_string()).into(), map_change_failed)
 }
 
-fn refused(refusal: Refusal) -> anyhow::Error {
+fn refusal_error(refusal: Refusal) -> anyhow::Error {
     match refusal {
         Refusal::Problem(problem) => problem.into(),
         Refusal::Elsewhere { node, .. } => anyhow!("node {node} has become the leader"),
@@ -298,7 +290,7 @@ mod tests {
 
     #[test]
     fn known_events_are_named_outside_commands() {
-        let named = name_events("event 7 and event 71: run `events resume 7`", |id| (id == 7).then(|| "Gala".into()));
+        let named = name_events("event 7 and event 71: run `events resume 7`", |id| (id.0 == 7).then(|| "Gala".into()));
         assert_eq!(named, "event 7 (Gala) and event 71: run `events resume 7`");
     }
 }

@@ -1,4 +1,5 @@
-//! Rehearses an event's sale at its leader, without moving money or holding a seat.
+//! Checks from outside that an event can be sold: its shop, payment accounts, email and backup. Such a *rehearsal*
+//! runs at the event's leader, moves no money and holds no seat.
 //!
 //! ```text
 //! a request ──┬─► run ─┬─► shop, console, accounts ──► proxy ──► browser ──► the public URLs
@@ -25,6 +26,7 @@ use std::sync::{Mutex, OnceLock};
 
 use onsale_admin::routes::Routes;
 use onsale_auth::shares::TenantSemaphore;
+use onsale_core::ids::SaleId;
 
 use crate::PlatformAdmin;
 
@@ -38,7 +40,7 @@ pub(crate) struct State {
     /// The node's own settings, in any encoding. A change makes results stale.
     configuration: OnceLock<String>,
     /// The events that this node leads and that are around their on-sale, each with its opening.
-    on_sales: Mutex<BTreeSet<(u64, i64)>>,
+    on_sales: Mutex<BTreeSet<(SaleId, i64)>>,
 }
 
 impl Default for State {

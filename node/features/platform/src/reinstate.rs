@@ -18,13 +18,14 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Acknowledged, LostOperation};
 use onsale_api::responses::Reinstated;
 use onsale_core::hold_request::{HoldLine, PlaceHold};
-use onsale_core::ids::{IdempotencyKey, SeatRef};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::orders::{ChargeName, Money};
 use onsale_core::rejection::{PassFault, Rejection};
 use onsale_core::venue::SectionPlan;
 use onsale_core::waiting_room::Token;
 use onsale_domain::command::Command;
+use onsale_events::seats::seats_in;
 
 use self::blocks::{Block, encode};
 use crate::PlatformAdmin;
@@ -43,7 +44,7 @@ impl PlatformAdmin {
         if lost.only_keeps_seats {
             return self.block_lost_seats(event_id, key, &lost).await;
         }
-        let (partner, order) = (lost.seller.0, lost.order);
+        let ((partner, _), order) = (lost.seller, lost.order);
         let existing = self.node.query(event_id, move |sale, _| sale.order(order)).await?;
         // Partner 0 is the operator, which is not in the map.
         if partner.0 != 0 && !self.node.map().partners.contains_key(&partner.0) {
@@ -51,7 +52,11 @@ impl PlatformAdmin {
         }
         let mut result = Reinstated::default();
         if lost.acknowledged == Acknowledged::Released {
-            result.changed = self.release_lost(event_id, key, &lost).await?;
+            result.changed = self.is_held(event_id, &lost).await?;
+            if result.changed {
+                let release = Command::ReleaseHold { hold: lost.hold };
+                self.node.command_as(lost.seller, event_id, step(key, 2), release).await?;
+            }
             return Ok(result);
         }
         let is_different = |existing: &Order| existing.hold != lost.hold || existing.partner != partner;
@@ -92,7 +97,7 @@ impl PlatformAdmin {
     }
 
     /// Refuses to give the order another number if its barcodes, which contain that number, must stay valid.
-    async fn check_number(&self, event_id: u64, lost: &LostOperation) -> Answer<()> {
+    async fn check_number(&self, event_id: SaleId, lost: &LostOperation) -> Answer<()> {
         let Some(number) = lost.number.filter(|_| lost.keeps_codes) else { return Ok(()) };
         let next = self.node.query(event_id, |sale, _| sale.counts().orders + 1).await?;
         if next == number as usize {
@@ -105,17 +110,7 @@ impl PlatformAdmin {
         Err(Problem::new(Reason::Conflict, reason).permanent().into())
     }
 
-    /// Releases the hold, and returns whether it still existed.
-    async fn release_lost(&self, event_id: u64, key: IdempotencyKey, lost: &LostOperation) -> Answer<bool> {
-        let is_held = self.is_held(event_id, lost).await?;
-        if is_held {
-            let release = Command::ReleaseHold { hold: lost.hold };
-            self.node.command_as(lost.seller, event_id, step(key, 2), release).await?;
-        }
-        Ok(is_held)
-    }
-
-    async fn is_held(&self, event_id: u64, lost: &LostOperation) -> Answer<bool> {
+    async fn is_held(&self, event_id: SaleId, lost: &LostOperation) -> Answer<bool> {
         let id = lost.hold;
         self.node.query(event_id, move |sale, now_ms| sale.hold(id).is_some_and(|hold| hold.deadline_ms > now_ms)).await
     }
@@ -123,7 +118,7 @@ impl PlatformAdmin {
     /// Recreates the hold if necessary, and then confirms it or replays its payment at the provider.
     async fn sell_lost(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         lost: &LostOperation,
         blocks: &[Block],
@@ -172,7 +167,7 @@ impl PlatformAdmin {
     }
 
     /// Describes how the hold differs from the acknowledged order, if it does.
-    async fn hold_mismatch(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<String>> {
+    async fn hold_mismatch(&self, event_id: SaleId, lost: &LostOperation) -> Answer<Option<String>> {
         let lost = lost.clone();
         let read = self.node.query(event_id, move |sale, _| {
             // `primary_places` gives one place for each ticket, even if the ticket occupies several.
@@ -191,7 +186,7 @@ impl PlatformAdmin {
 
     async fn recreate_hold(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         lost: &LostOperation,
         blocks: &[Block],
@@ -207,8 +202,7 @@ impl PlatformAdmin {
                     lines.push(HoldLine::General { section, quantity });
                     continue;
                 }
-                let places = run.first..run.first + u32::from(quantity);
-                seats.extend(places.map(|seat| SeatRef { section, seat }));
+                seats.extend(seats_in(std::slice::from_ref(&run)));
                 match lines.last_mut() {
                     Some(HoldLine::Seats { count }) => *count += quantity,
                     _ => lines.push(HoldLine::Seats { count: quantity }),
@@ -243,7 +237,7 @@ impl PlatformAdmin {
 
     async fn submit_hold(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         lost: &LostOperation,
         hold: PlaceHold<'_>,

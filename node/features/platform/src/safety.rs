@@ -1,4 +1,4 @@
-//! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
+//! Lists the settings that are unsafe, each with its risk and the request that fixes it.
 //!
 //! `events` has the rows of an event, `access` those of keys and sign-in, `backup` those of the backup, and
 //! `configuration` those of the node's file.
@@ -13,6 +13,7 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::platform::safety::{ListUnsafeEventSettings, ListUnsafeSettings};
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_units::{Message, message};
 
 use crate::PlatformAdmin;
@@ -29,12 +30,12 @@ impl PlatformAdmin {
         let caller = &call.caller;
         let mut found = UnsafeSettings::default();
         found.settings.extend(self.unsafe_access_settings(caller));
-        let settings = &self.node.parts.settings;
-        // A trial on loopback has no outside users.
-        if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) && !settings.has_local_console {
-            found.settings.extend(configuration::unsafe_settings(&settings.allow_private, &settings.destinations));
-        }
         if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) {
+            let settings = &self.node.parts.settings;
+            // A trial on loopback has no outside users.
+            if !settings.has_local_console {
+                found.settings.extend(configuration::unsafe_settings(&settings.allow_private, &settings.destinations));
+            }
             found.settings.extend(Box::pin(self.unsafe_backup_settings()).await);
             found.settings.extend(self.migration_copies().into_iter().map(|(node, path)| {
                 let subject = format!("node {node}: {path}");
@@ -46,9 +47,10 @@ impl PlatformAdmin {
         }
         if caller.role.may(Right::ManageEvents) {
             for event in self.node.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
-                match self.unsafe_event_settings(event.sale_id).await {
+                let event_id = SaleId(event.sale_id);
+                match self.unsafe_event_settings(event_id).await {
                     Ok(settings) => found.settings.extend(settings),
-                    Err(_) => found.events_elsewhere.push(event.sale_id),
+                    Err(_) => found.events_elsewhere.push(event_id),
                 }
             }
         }

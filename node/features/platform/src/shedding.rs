@@ -39,8 +39,7 @@ impl PlatformAdmin {
     /// Sheds all request classes up to the given one, for a number of seconds. Without a class, it ends the override.
     async fn shed(&self, _: &Call, OverrideShedding { body }: OverrideShedding) -> Answer<Shedding> {
         let (class, for_s) = body.checked()?.unzip();
-        let classes = class.map_or(0, Class::depth);
-        self.put_override(String::new(), classes, for_s).await?;
+        self.put_override(String::new(), class.map_or(0, Class::depth), for_s).await?;
         Ok(self.read_shedding())
     }
 

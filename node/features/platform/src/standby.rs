@@ -22,7 +22,7 @@ use onsale_map::AcceptedLoss;
 use crate::PlatformAdmin;
 
 pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
-    routes.add(PlatformAdmin::stand_by);
+    routes.add(PlatformAdmin::make_standby);
     routes.add(PlatformAdmin::get_standby);
     routes.add(PlatformAdmin::take_over);
     routes.add(PlatformAdmin::recover_cluster);
@@ -34,8 +34,7 @@ impl PlatformAdmin {
         self.node.parts.cluster.sales_stop()
     }
 
-    /// Makes a node without replicas a standby.
-    async fn stand_by(&self, _: &Call, MakeStandby { node_id }: MakeStandby) -> Answer<()> {
+    async fn make_standby(&self, _: &Call, MakeStandby { node_id }: MakeStandby) -> Answer<()> {
         self.node.parts.cluster.make_standby(node_id).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
@@ -45,23 +44,14 @@ impl PlatformAdmin {
 
     /// Makes the standby site active. This is idempotent.
     async fn take_over(&self, _: &Call, ActivateStandby { body }: ActivateStandby) -> Answer<TakenOver> {
+        let cluster = &self.node.parts.cluster;
         // Accepting a loss of data makes this a forced takeover instead of a planned one.
-        match body.loss()? {
-            None => self.switch_site(&body.site).await,
-            Some(loss) => self.force_takeover(&body.site, &loss, &body.without).await,
-        }
-    }
-
-    async fn switch_site(&self, site: &str) -> Answer<TakenOver> {
-        self.node.parts.cluster.switch_site(site).await.map_err(|failure| self.node.admin_failed(failure))?;
-        Ok(TakenOver::default())
-    }
-
-    /// Makes a site take over by force, accepting the given loss of data. `without` lists the site's own dead nodes.
-    async fn force_takeover(&self, site: &str, loss: &AcceptedLoss, without: &[u64]) -> Answer<TakenOver> {
-        let (cluster, without) = (&self.node.parts.cluster, without.iter().copied().collect());
-        let takeover = cluster.force_takeover(site, loss, &without).await;
-        self.finish_takeover(takeover).await
+        let Some(loss) = body.loss()? else {
+            cluster.switch_site(&body.site).await.map_err(|failure| self.node.admin_failed(failure))?;
+            return Ok(TakenOver::default());
+        };
+        let dead_nodes = body.without.iter().copied().collect();
+        self.finish_takeover(cluster.force_takeover(&body.site, &loss, &dead_nodes).await).await
     }
 
     /// Makes the surviving nodes take over by force after a majority was lost for good.
@@ -71,7 +61,8 @@ impl PlatformAdmin {
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
             return Err(Problem::bad_request(reason).into());
         }
-        let loss = AcceptedLoss { since_ms: 0, sales: request.lose_events.into_iter().collect(), is_primary_off: true };
+        let sales = request.lose_events.iter().map(|it| it.0).collect();
+        let loss = AcceptedLoss { since_ms: 0, sales, is_primary_off: true };
         let lost = request.lost_nodes.into_iter().collect();
         self.finish_takeover(self.node.parts.cluster.recover(&lost, &loss).await).await
     }
@@ -92,7 +83,7 @@ impl PlatformAdmin {
                 Problem::new(Reason::Conflict, reason).into()
             }
         })?;
-        let texts = |sales: Vec<SaleId>| sales.iter().map(|sale| sale.0.to_string()).collect();
+        let texts = |sales: Vec<SaleId>| sales.iter().map(SaleId::to_string).collect();
         let report = TakenOver {
             forced_from: Some(Standby { unfinished: false, ..self.standby_view(&takeover.survey) }),
             relisted_events: texts(relisted),
@@ -112,7 +103,7 @@ impl PlatformAdmin {
                 group_id: *group,
                 node_id: copy.node,
                 last_log: copy.last_index,
-                complete_until: until_ms.map(show_time),
+                complete_until: until_ms.map(format_whole_seconds),
                 age_s: until_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
             }
         });
@@ -127,14 +118,13 @@ impl PlatformAdmin {
             silent_nodes: survey.silent.clone(),
             groups: groups.collect(),
             missing_groups: survey.missing.clone(),
-            complete_until: show_time(until_ms),
+            complete_until: format_whole_seconds(until_ms),
             endangered_events: endangered.map(|sales| sales.iter().map(u64::to_string).collect()),
             unfinished: survey.is_unfinished,
         }
     }
 }
 
-/// Formats a timestamp, rounded down to the second.
-fn show_time(unix_ms: u64) -> String {
+fn format_whole_seconds(unix_ms: u64) -> String {
     timestamp::format((unix_ms / 1_000 * 1_000) as i64)
 }

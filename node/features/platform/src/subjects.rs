@@ -1,4 +1,4 @@
-//! Puts the subjects together. Each is given those below it.
+//! Builds the use cases of all feature crates (*subjects*) for one node, and collects their routes.
 
 use std::sync::Arc;
 
@@ -13,7 +13,6 @@ use onsale_team::TeamAdmin;
 
 use crate::PlatformAdmin;
 
-/// The use cases of one node.
 #[derive(Clone)]
 pub struct Subjects {
     pub node: Arc<LocalNode>,

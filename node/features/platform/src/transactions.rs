@@ -1,4 +1,5 @@
-//! Lists the work that is pending between actors, starts the resolver, and dismisses what it has reported.
+//! Lets operators list the unfinished transactions between actors and start the *resolver*, which redoes the parts
+//! that a loss of data has removed. They can also dismiss the discrepancies that it reports.
 
 use std::time::Duration;
 
@@ -35,7 +36,7 @@ impl PlatformAdmin {
     async fn list_transactions(&self, call: &Call, _: ListTransactions) -> Answer<TransactionList> {
         let mut list = TransactionList::default();
         for actor in self.created_actors() {
-            if let Some(found) = self.read_transactions(SaleId(actor)).await {
+            if let Some(found) = self.read_transactions(actor).await {
                 list.pending.extend(found.pending);
                 list.discrepancies.extend(found.discrepancies);
                 list.keep_oldest();
@@ -57,7 +58,7 @@ impl PlatformAdmin {
     pub(crate) async fn has_resolved(&self) -> bool {
         let term = self.node.map().fencing.term;
         for actor in self.created_actors() {
-            let Some(replica) = self.node.router().assigned_actor(SaleId(actor)) else { continue };
+            let Some(replica) = self.node.router().assigned_actor(actor) else { continue };
             let read =
                 move |sale: &Sale, now_ms| sale.due_resolution(term, now_ms).is_none() && sale.protocol().is_idle();
             let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(true));
@@ -89,7 +90,7 @@ impl PlatformAdmin {
     }
 
     /// Starts the resolver in one actor, or in all. Their leaders carry it out.
-    pub(crate) async fn start_resolver(&self, only: Option<u64>) -> Answer<ResolverStarted> {
+    pub(crate) async fn start_resolver(&self, only: Option<SaleId>) -> Answer<ResolverStarted> {
         let mut actors = self.created_actors();
         if let Some(only) = only {
             actors.retain(|actor| *actor == only);
@@ -97,12 +98,12 @@ impl PlatformAdmin {
         }
         let mut result = ResolverStarted { actors: 0, unreachable_actors: actors.iter().copied().collect() };
         let epoch = self.node.now_ms();
-        let start = |id: u64| async move {
+        let start = |id: SaleId| async move {
             let resolve = Service::Resolve { epoch, since_ms: 0 };
-            self.node.run_for_actor(id, IdempotencyKey(0), resolve).await.is_ok().then_some(id)
+            self.node.run_for_actor(id, IdempotencyKey::NONE, resolve).await.is_ok().then_some(id)
         };
         let started = futures::stream::iter(actors).map(start).buffer_unordered(CONCURRENT_COMMANDS);
-        let started: Vec<Option<u64>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
+        let started: Vec<Option<SaleId>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
         for actor in started.into_iter().flatten() {
             result.actors += 1;
             result.unreachable_actors.remove(&actor);
@@ -116,12 +117,11 @@ impl PlatformAdmin {
         DismissDiscrepancy { discrepancy_id }: DismissDiscrepancy,
     ) -> Answer<()> {
         let (actor, serial) = DiscrepancyView::parse_id(&discrepancy_id)?;
-        let dismiss = Service::DismissDiscrepancy { serial };
-        self.node.run_for_actor(actor, call.key, dismiss).await.map(drop)
+        self.node.run_for_actor(actor, call.key, Service::DismissDiscrepancy { serial }).await.map(drop)
     }
 
-    fn created_actors(&self) -> Vec<u64> {
+    fn created_actors(&self) -> Vec<SaleId> {
         let map = self.node.map();
-        map.actors().filter(|it| it.state != onsale_map::SaleState::Reserved).map(|it| it.sale_id).collect()
+        map.actors().filter(|it| it.state != onsale_map::SaleState::Reserved).map(|it| SaleId(it.sale_id)).collect()
     }
 }

@@ -1,7 +1,5 @@
 //! Finishes a rolling upgrade by raising the cluster's log level. Also shows which nodes are not ready for that, and
 //! how it would affect existing events.
-//!
-//! The *log level* is the version of the replicated log's commands and rules.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,6 +14,7 @@ use onsale_api::operations::platform::upgrade::{FinishUpgrade, GetUpgrade, Previ
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{AffectedEvent, Upgrade, UpgradedNode};
 use onsale_cluster::{Cluster, Levels, RaiseFailure};
+use onsale_core::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_map::{SaleEntry, SaleState, level};
 use tokio::time::{Instant, timeout_at};
@@ -68,7 +67,6 @@ impl PlatformAdmin {
         Ok(Upgrade { events: report.events, ..upgrade })
     }
 
-    /// Examines this node's events, and asks the other nodes about the rest.
     async fn examine_all_events(&self, call: &Call) -> Upgrade {
         let mut report = self.examine_local_events().await;
         if report.events.iter().any(|event| !event.examined) {
@@ -80,12 +78,22 @@ impl PlatformAdmin {
         report
     }
 
-    /// Returns the reports of the other nodes that respond.
+    /// Returns the reports of the other nodes that run the new version and respond.
     async fn ask_upgraded_peers(&self, call: &Call, upgrade: &Upgrade, path: &str) -> Vec<Upgrade> {
-        let (addresses, forward) = (self.upgraded_peers(upgrade), &self.node.parts.forward);
-        let mut requests = Vec::new();
-        for address in &addresses {
-            requests.push(forward.get_json::<Upgrade>(address, path, call.credentials.clone(), PEER_TIMEOUT));
+        let (map, forward, mut requests) = (self.node.map(), &self.node.parts.forward, Vec::new());
+        for node in &upgrade.nodes {
+            // `missing` is the reason why a node is not ready, and is empty if it is.
+            if node.missing.is_empty()
+                && node.node_id != self.node.parts.cluster.node_id()
+                && let Some(peer) = map.nodes.get(&node.node_id)
+            {
+                requests.push(forward.get_json::<Upgrade>(
+                    &peer.http_address,
+                    path,
+                    call.credentials.clone(),
+                    PEER_TIMEOUT,
+                ));
+            }
         }
         join_all(requests).await.into_iter().flatten().collect()
     }
@@ -110,7 +118,7 @@ impl PlatformAdmin {
     }
 
     async fn examine(&self, entry: SaleEntry, level: u32, deadline: Instant) -> AffectedEvent {
-        let (event_id, name) = (entry.sale_id, entry.name.clone());
+        let (event_id, name) = (SaleId(entry.sale_id), entry.name.clone());
         let read = async {
             let replica = self.node.replica(event_id).ok().filter(|_| Instant::now() < deadline)?;
             // An archived event's summary is not enough here. Returning `None` for it forces the event to be loaded.
@@ -127,15 +135,6 @@ impl PlatformAdmin {
             examined: changes.is_some(),
             changes: changes.unwrap_or_else(|| effects::changes(level, level::HIGHEST, None)),
         }
-    }
-
-    /// Returns the HTTP addresses of the other nodes that respond and run the new version.
-    fn upgraded_peers(&self, upgrade: &Upgrade) -> Vec<String> {
-        let (map, own_id) = (self.node.map(), self.node.parts.cluster.node_id());
-        // `missing` is the reason why a node is not ready, and is empty if it is.
-        let ready = upgrade.nodes.iter().filter(|node| node.missing.is_empty());
-        let peers = ready.filter(|node| node.node_id != own_id);
-        peers.filter_map(|node| Some(map.nodes.get(&node.node_id)?.http_address.clone())).collect()
     }
 
     /// Raises the log level. A migration, which otherwise starts by itself, does not wait for the `lost` nodes.

@@ -1,7 +1,7 @@
 //! Invites and removes an organiser's agents, excludes partners, and limits what an agent sees.
 //!
 //! An *agent* is a partner that an organiser has created. Its people are box-office clerks who sell in its name.
-//! The events subject gives it events, and the policy of each operation says whether an agent may use it.
+//! `onsale_events` invites it to events, and the policy of each operation says whether an agent may use it.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -21,6 +21,7 @@ use onsale_api::team::InviteMember;
 use onsale_auth::role::Role;
 use onsale_cluster::author;
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::SaleId;
 use onsale_engine::sellers::SellerRule;
 use onsale_log::v1::ChangeSellers;
 use onsale_log::v1::change_sellers::Action;
@@ -72,7 +73,7 @@ impl TeamAdmin {
                 is_excluded: agent.is_excluded,
                 people: people.map(|key| self.member_view(key, Some(caller))).collect(),
                 series_ids: ids(true),
-                event_ids: ids(false),
+                event_ids: ids(false).into_iter().map(SaleId).collect(),
             }
         };
         let agents = known_partners(&map, organiser).filter(|it| **it != counter).map(view).collect();
@@ -187,7 +188,7 @@ impl TeamAdmin {
     }
 
     /// Reports an event as unknown to an agent that was never invited to it.
-    pub fn check_agent_event(&self, caller: &Caller, event_id: u64) -> Result<(), Problem> {
+    pub fn check_agent_event(&self, caller: &Caller, event_id: SaleId) -> Result<(), Problem> {
         match self.node.agent_of(caller) {
             Some(agent) if self.node.map().grants(&self.node.event_entry(event_id)?, agent).next().is_none() => {
                 Err(Problem::unknown_event(event_id))

@@ -1,4 +1,5 @@
-//! Names the source of a new key or link, and previews what ends with a member's access. The cluster map ends it.
+//! Keys and password links end with the access of the team member who created them, their *source*. This file finds
+//! the source of a new one, previews what a change to a member would end, and transfers keys to another member.
 //!
 //! A key that a key creates has the same source as its creator. Revoking the old key of a rotation therefore leaves the
 //! new one alone, and removing the member behind them ends both. A login has a source while its creator knows the password.
@@ -20,7 +21,7 @@ use onsale_log::v1::{ReplaceKey, RevokeKey};
 use onsale_map::{ApiKey, Map};
 
 use crate::TeamAdmin;
-use crate::members::find_member;
+use crate::members::{find_member, replacement};
 
 pub(crate) fn routes(routes: &mut Routes<'_, TeamAdmin>) {
     routes.add(TeamAdmin::preview_derived_access);
@@ -28,8 +29,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, TeamAdmin>) {
 }
 
 impl TeamAdmin {
-    /// Returns the caller's stored key, if it has one.
-    fn creator(&self, caller: &Caller) -> Result<Option<ApiKey>, Problem> {
+    fn stored_key(&self, caller: &Caller) -> Result<Option<ApiKey>, Problem> {
         let map = self.node.map();
         // The configured key and the people of a configured issuer (`SUBJECT at ISSUER`) are not stored.
         let id = caller.key_id.as_str();
@@ -43,14 +43,14 @@ impl TeamAdmin {
 
     /// Returns the member with whose access a new key of the caller ends. Empty means none.
     pub fn key_source(&self, caller: &Caller) -> Result<String, Problem> {
-        Ok(match self.creator(caller)? {
+        Ok(match self.stored_key(caller)? {
             Some(key) if member(&key).is_some() => key.key_id,
             key => key.and_then(|key| key.access).unwrap_or_default().source,
         })
     }
 
     pub(crate) fn link_source(&self, caller: &Caller) -> Result<String, Problem> {
-        Ok(self.creator(caller)?.map(|key| key.key_id).unwrap_or_default())
+        Ok(self.stored_key(caller)?.map(|key| key.key_id).unwrap_or_default())
     }
 
     /// Tries a member's removal or change on a copy of the map, and lists what else it would end.
@@ -126,15 +126,11 @@ impl TeamAdmin {
     }
 }
 
-/// With each change of a key, the map follows sources by one level. Takes that step, and returns a key that it affects.
+/// Each change of a key makes the map end one more level of derived keys. Triggers that, and returns a key it affects.
 fn end_next_level(map: &mut Map) -> Option<ApiKey> {
     let keys = map.keys.clone();
     let derived = keys.values().find(|key| key.access.as_ref().is_some_and(|it| !it.source.is_empty()))?;
-    let unchanged = Change::ReplaceKey(ReplaceKey {
-        before: Some(derived.to_proto().into()),
-        after: Some(derived.to_proto().into()),
-    });
-    map.apply(&unchanged).ok()?;
+    map.apply(&replacement(derived, derived)).ok()?;
     keys.values().find(|key| map.keys.get(&key.key_id) != Some(*key)).cloned()
 }
 

@@ -46,12 +46,10 @@ pub(crate) fn routes(routes: &mut Routes<'_, TeamAdmin>) {
     routes.add(TeamAdmin::renew_link);
 }
 
-/// Returns whether a member was invited to sell for an agent.
 pub(crate) fn is_agent(key: &ApiKey) -> bool {
     key.access.as_ref().is_some_and(|it| it.is_agent)
 }
 
-/// Finds a member within the caller's scope.
 pub(crate) fn find_member<'a>(map: &'a Map, caller: &Caller, key_id: &str) -> Result<&'a ApiKey, Problem> {
     let key = usernames::find_for(map, key_id, caller);
     key.filter(|key| member(key).is_some()).ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))
@@ -67,11 +65,18 @@ pub(crate) fn serving_organiser(key: &ApiKey) -> &str {
     }
 }
 
-/// Returns the names of all organisers.
 pub fn organisers(map: &Map) -> BTreeSet<&str> {
     let from_events = map.sales.values().map(|sale| sale.organiser.as_str());
     let names = from_events.chain(map.keys.values().map(organiser_of)).chain(map.profiles.keys().map(String::as_str));
     names.filter(|name| !name.is_empty()).collect()
+}
+
+pub(crate) fn exceeds_own_access() -> Problem {
+    Problem::new(Reason::Forbidden, "this member has more or longer access than you can give. Ask an operator")
+}
+
+pub(crate) fn replacement(before: &ApiKey, after: &ApiKey) -> Change {
+    Change::ReplaceKey(ReplaceKey { before: Some(before.to_proto().into()), after: Some(after.to_proto().into()) })
 }
 
 pub(crate) fn salt() -> Result<[u8; 16], Problem> {
@@ -102,7 +107,8 @@ impl TeamAdmin {
     /// Adds a member and returns the invitation link. A retry finds the member that the first attempt added.
     async fn invite(&self, call: &Call, InviteTeamMember { body }: InviteTeamMember) -> Answer<MemberLink> {
         let as_agent = false;
-        Ok(self.invite_as(&call.caller, call.key, body, as_agent).await?.1)
+        let (_, link) = self.invite_as(&call.caller, call.key, body, as_agent).await?;
+        Ok(link)
     }
 
     /// Also returns the member's partner. With `as_agent`, that is the agent with the request's name.
@@ -274,8 +280,7 @@ impl TeamAdmin {
         let map = self.node.map();
         let key = find_member(&map, caller, key_id)?;
         if !self.may_edit(caller, key) {
-            let reason = "this member has more or longer access than you can give. Ask an operator";
-            return Err(Problem::new(Reason::Forbidden, reason));
+            return Err(exceeds_own_access());
         }
         Ok(key.clone())
     }
@@ -283,9 +288,7 @@ impl TeamAdmin {
     /// Stores a changed member, unless somebody else has changed it first.
     pub fn replace_key<'a>(&'a self, before: &'a ApiKey, after: &'a ApiKey) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
-            let replace = ReplaceKey { before: Some(before.to_proto().into()), after: Some(after.to_proto().into()) };
-            let result = self.node.change_for_organiser(organiser_of(before), Change::ReplaceKey(replace));
-            match result.await {
+            match self.node.change_for_organiser(organiser_of(before), replacement(before, after)).await {
                 Err(Refusal::Problem(problem)) if problem.is(Reason::AlreadyExists) => {
                     Err(conflict("the account was changed at the same time. Try again"))
                 }

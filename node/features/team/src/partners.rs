@@ -83,24 +83,17 @@ impl TeamAdmin {
             last += 1;
         }
         for partner in &reserved {
-            // If the next ID would be this reserved one, count it as taken.
-            last += u32::from(last == partner.id - 1);
+            if last == partner.id - 1 {
+                last = partner.id;
+            }
         }
-        let id = match partner_id {
-            Some(id) => id,
-            None => last.checked_add(1).ok_or_else(|| {
-                Problem::new(
-                    Reason::Conflict,
-                    "cannot assign the next partner ID: the highest ID is in use. Specify an unused ID",
-                )
-                .permanent()
-            })?,
-        };
-        let channel = match channel {
-            Some(channel) => channel,
-            None => u16::try_from(id)
-                .map_err(|_| Problem::bad_request("channel: is required when the partner ID is above 65535"))?,
-        };
+        let id = partner_id.or(last.checked_add(1)).ok_or_else(|| {
+            let reason = "cannot assign the next partner ID: the highest ID is in use. Specify an unused ID";
+            Problem::new(Reason::Conflict, reason).permanent()
+        })?;
+        let channel = channel.or(u16::try_from(id).ok());
+        let channel =
+            channel.ok_or_else(|| Problem::bad_request("channel: is required when the partner ID is above 65535"))?;
         let partner = Partner { id, name, channel };
         if let Some(other) = map.partners.get(&id)
             && *other != partner
@@ -112,7 +105,6 @@ impl TeamAdmin {
         Ok(view(&partner))
     }
 
-    /// Lists the keys that the caller may see.
     async fn list_keys(&self, call: &Call, _: ListKeys) -> Answer<KeyList> {
         let map = self.node.map();
         let history = self.key_history().await?;
@@ -242,7 +234,8 @@ impl TeamAdmin {
         let (audit_log, actor) = (self.node.parts.cluster.audit_log(), caller.key_id.clone());
         let find = move || {
             let own = added_with(&audit_log, "put_key", request_key).filter(|(it, _)| *it == actor);
-            own.last()?.1.strip_prefix("key ").map(String::from)
+            let (_, subject) = own.last()?;
+            subject.strip_prefix("key ").map(String::from)
         };
         Ok(blocking(find).await?)
     }
@@ -333,8 +326,7 @@ impl TeamAdmin {
                 return Err(Problem::new(Reason::Forbidden, reason).into());
             }
             if !self.may_remove(caller, key) {
-                let reason = "this member has more or longer access than you can give. Ask an operator";
-                return Err(Problem::new(Reason::Forbidden, reason).into());
+                return Err(crate::members::exceeds_own_access().into());
             }
         }
         let key_id = key.map_or(name, |key| &key.key_id).to_owned();
@@ -347,7 +339,7 @@ impl TeamAdmin {
     /// Warns if a new API key has already expired, or if its organiser's name resembles another's.
     pub(crate) fn key_warnings(&self, caller: &Caller, organiser: &str, until_ms: u64) -> Vec<String> {
         let mut warnings = Vec::new();
-        // 0 means that the key never expires.
+        // 0 means never.
         if (1..=self.node.now_ms()).contains(&until_ms) {
             warnings.push("`until` has passed, so the key cannot be used".into());
         }

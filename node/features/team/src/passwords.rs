@@ -97,7 +97,7 @@ impl TeamAdmin {
         (access.password_hash, access.invited_until_ms) = (password_hash, 0);
         access.link_source.clear();
         // The creator of a login no longer knows its password.
-        if onsale_admin::accounts::member(before).is_some() {
+        if member(before).is_some() {
             access.source.clear();
         }
         self.replace_own_key(before, &after, path).await?;

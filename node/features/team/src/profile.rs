@@ -75,9 +75,8 @@ impl TeamAdmin {
     }
 
     fn with_available_languages(&self, offered: Vec<String>) -> OfferedLanguages {
-        let available = self
-            .node
-            .languages()
+        let languages = self.node.languages();
+        let available = languages
             .all()
             .iter()
             .map(|language| AvailableLanguage { tag: language.tag().to_owned(), name: language.name().to_owned() });

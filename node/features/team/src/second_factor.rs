@@ -122,7 +122,8 @@ impl TeamAdmin {
         let (keys, now_ms) = (self.node.authenticator().signing_keys(), self.node.router().latest_ms());
         let fingerprint = challenge_fingerprint(&user);
         let challenge = access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms, None);
-        Err(code_required().with("challenge", challenge.ok_or_else(no_signing_key)?.0))
+        let (challenge, _) = challenge.ok_or_else(no_signing_key)?;
+        Err(code_required().with("challenge", challenge))
     }
 
     pub fn session_by_challenge<'a>(
@@ -204,7 +205,7 @@ impl TeamAdmin {
             let last_step = times_ms
                 .find_map(|at_ms| codes::step_of(&request.secret, &request.new_code, at_ms))
                 .ok_or_else(|| Problem::bad_request(message!("team.code.new")))?;
-            let sealed_secret = self.seal_factor(&user.key_id, &request.secret).await?;
+            let sealed_secret = self.encrypt_factor(&user.key_id, &request.secret).await?;
             let mut recovery_codes = Vec::new();
             for _ in 0..RECOVERY_CODES {
                 recovery_codes.push(codes::recovery_code(random().map_err(internal)?));
@@ -224,12 +225,9 @@ impl TeamAdmin {
         })
     }
 
-    async fn seal_factor(&self, key_id: &str, secret: &str) -> Result<Vec<u8>, Problem> {
-        let master = self
-            .node
-            .shop_master()
-            .await
-            .map_err(|error| Problem::new(Reason::Conflict, format!("cannot store second factors: {error}")))?;
+    async fn encrypt_factor(&self, key_id: &str, secret: &str) -> Result<Vec<u8>, Problem> {
+        let no_key = |error| Problem::new(Reason::Conflict, format!("cannot store second factors: {error}"));
+        let master = self.node.shop_master().await.map_err(no_key)?;
         let sealed = master.encrypt_secret(&second_factor_context(key_id), secret);
         sealed.ok_or_else(|| internal("cannot encrypt the second factor"))
     }
@@ -298,7 +296,7 @@ impl TeamAdmin {
         self.node.require_confirmation()?;
         if body.required {
             // The team would be locked out if nobody could set up a factor.
-            self.seal_factor("", "").await?;
+            self.encrypt_factor("", "").await?;
         }
         let put = RequireSecondFactor { organiser: team.clone(), is_required: body.required };
         self.node.change_for_organiser(&team, Change::RequireSecondFactor(put)).await

@@ -144,8 +144,7 @@ impl TeamAdmin {
                 Some(secret) => {
                     let master = self.node.shop_master().await.map_err(no_master_key)?;
                     let encrypted = master.encrypt_secret(&sign_on_context(&put), secret);
-                    let failure = || internal("cannot encrypt the client secret");
-                    encrypted.ok_or_else(failure)?.into()
+                    encrypted.ok_or_else(|| internal("cannot encrypt the client secret"))?.into()
                 }
             };
         }
@@ -246,8 +245,7 @@ impl TeamAdmin {
             let config = self.node.authenticator().issuers().clients().find(|it| it.issuer == request.provider);
             Client { config: config.ok_or_else(unknown)?.clone(), connect: Box::new(flow::connect_configured) }
         };
-        let attempt = Attempt { secret, redirect_uri };
-        Ok((client, attempt))
+        Ok((client, Attempt { secret, redirect_uri }))
     }
 
     fn stored_provider(&self, owner: &str) -> Option<PutIdentityProvider> {
@@ -281,7 +279,6 @@ impl TeamAdmin {
         call: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
     ) -> Result<T, Problem> {
         let busy = || Problem::new(Reason::Busy, "too many people are signing in at once. Try again shortly");
-        // Limit both the rate and the number of concurrent calls.
         self.provider_calls.check(provider.into(), 1).map_err(|_| busy())?;
         let permit = self.sign_ons.take(provider, provider).map_err(|_| busy())?;
         let outcome = blocking(move || {

@@ -126,7 +126,8 @@ impl TeamAdmin {
     /// Adds the content to an upload's entry, from another node if necessary.
     pub async fn load_upload(&self, upload: PutUpload) -> Answer<PutUpload> {
         let content = self.node.parts.cluster.read_upload(&upload).await;
-        Ok(with_content(upload, content)?)
+        let content = content.ok_or_else(|| Problem::new(Reason::NotReady, message!("upload.missing")))?;
+        Ok(PutUpload { content, file_bytes: 0, ..upload })
     }
 
     /// Returns an upload's entry. Another organiser's upload is reported as not found.
@@ -150,18 +151,11 @@ impl TeamAdmin {
     }
 }
 
-/// Returns the events whose listings have an upload.
 pub fn events_showing<'a>(map: &'a Map, id: &'a str) -> impl Iterator<Item = &'a SaleEntry> {
     map.sales.values().filter(move |event| {
         let listing = map.listings.get(&event.sale_id);
         listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id))
     })
-}
-
-fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
-    let missing = || Problem::new(Reason::NotReady, message!("upload.missing"));
-    let content = content.ok_or_else(missing)?;
-    Ok(PutUpload { content, file_bytes: 0, ..upload })
 }
 
 /// Validates a picture and builds its record. The ID is a hash, so uploading the same picture again stores no second

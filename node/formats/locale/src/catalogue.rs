@@ -42,7 +42,7 @@ impl Catalogue {
     /// Returns the keys of one English file, which is named without its extension.
     pub fn keys_in(&self, file: &str) -> Vec<&str> {
         let files = self.files(ENGLISH);
-        let source = files.iter().find(|it| it.0 == file).map_or("", |it| it.1);
+        let source = files.iter().find(|(stem, _)| *stem == file).map_or("", |(_, source)| *source);
         let messages = message::parse(source).unwrap_or_default();
         Vec::from_iter(messages.iter().filter_map(|(id, _)| {
             let (key, _) = self.texts(ENGLISH)?.messages.get_key_value(id.split_once('.')?.1)?;
@@ -86,11 +86,10 @@ impl Catalogue {
                     problems.push(format!("{tag}: {key}: {reason}"));
                 }
             }
-            let is_for_staff = self.files(tag).iter().any(|it| it.0.starts_with("staff"));
+            let is_for_staff = self.files(tag).iter().any(|(file, _)| file.starts_with("staff"));
             for (file, _) in self.files(ENGLISH) {
                 if is_for_staff || !file.starts_with("staff") {
-                    let keys = self.keys_in(file).into_iter();
-                    problems.extend(keys.filter_map(|key| self.omission(&texts, key)));
+                    problems.extend(self.keys_in(file).into_iter().filter_map(|key| self.omission(&texts, key)));
                 }
             }
         }
@@ -99,9 +98,7 @@ impl Catalogue {
     }
 
     fn omission(&self, texts: &Texts, key: &str) -> Option<String> {
-        let Some(message) = texts.messages.get(key) else {
-            return Some(format!("{}: {key} is missing", texts.tag));
-        };
+        let Some(message) = texts.messages.get(key) else { return Some(format!("{}: {key} is missing", texts.tag)) };
         // The values in the console's errors may be English phrases, which a translation leaves out.
         let english = self.english(key).filter(|_| self.prefix != "console")?;
         let is_shown = |name: &str| english.plain.contains(&format!("{{{}}}", &name[1..]));
@@ -121,12 +118,12 @@ impl Catalogue {
     }
 
     pub(crate) fn tags(&self) -> Vec<&'static str> {
-        Vec::from_iter(self.directory.dirs().map(|it| name(it.path())))
+        Vec::from_iter(self.directory.dirs().map(|dir| name(dir.path())))
     }
 
     pub(crate) fn texts(&self, tag: &str) -> Option<&Texts> {
         let unread = || Vec::from_iter(self.tags().into_iter().map(|tag| (tag, OnceLock::new())));
-        let (_, texts) = self.languages.get_or_init(unread).iter().find(|it| it.0 == tag)?;
+        let (_, texts) = self.languages.get_or_init(unread).iter().find(|(other, _)| *other == tag)?;
         // Each catalogue has a test for its problems.
         Some(texts.get_or_init(|| self.read(tag, &mut Vec::new())))
     }
@@ -152,11 +149,9 @@ impl Catalogue {
         Ok(())
     }
 
-    /// Returns the stem and the content of each file of a language.
     fn files(&self, tag: &str) -> Vec<(&'static str, &'static str)> {
-        let directory = self.directory.dirs().filter(|it| name(it.path()) == tag);
-        let files = directory.flat_map(|it| it.files());
-        Vec::from_iter(files.filter_map(|it| Some((name(it.path()).strip_suffix(".ftl")?, it.contents_utf8()?))))
+        let files = self.directory.dirs().filter(|dir| name(dir.path()) == tag).flat_map(|dir| dir.files());
+        Vec::from_iter(files.filter_map(|file| Some((name(file.path()).strip_suffix(".ftl")?, file.contents_utf8()?))))
     }
 }
 

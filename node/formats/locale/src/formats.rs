@@ -54,9 +54,10 @@ pub(crate) struct Formats {
     numbers: Option<DecimalFormatter>,
     date_locale: String,
     dates: [OnceLock<Option<Box<DateFormatter>>>; STYLES],
-    written_decimals: Memo<(i128, u32), String>,
-    written_money: Memo<(i64, String, u32), String>,
-    written_dates: Memo<(u8, i16, [i8; 4]), Option<String>>,
+    // Formatted texts, by the arguments of `decimal`, `money` and `date`.
+    decimal_cache: Memo<(i128, u32), String>,
+    money_cache: Memo<(i64, String, u32), String>,
+    date_cache: Memo<(u8, i16, [i8; 4]), Option<String>>,
 }
 
 impl Formats {
@@ -77,9 +78,9 @@ impl Formats {
             numbers: DecimalFormatter::try_new(tag::locale(tag).into(), Default::default()).ok(),
             date_locale: date_locale.to_owned(),
             dates: Default::default(),
-            written_decimals: Memo::default(),
-            written_money: Memo::default(),
-            written_dates: Memo::default(),
+            decimal_cache: Memo::default(),
+            money_cache: Memo::default(),
+            date_cache: Memo::default(),
         }
     }
 
@@ -88,17 +89,17 @@ impl Formats {
     }
 
     pub fn decimal(&self, minor: i128, decimals: u32) -> String {
-        self.written_decimals.get((minor, decimals), || self.write_decimal(minor, decimals))
+        self.decimal_cache.get((minor, decimals), || self.write_decimal(minor, decimals))
     }
 
     pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
         let key = (minor, currency.to_owned(), decimals);
-        self.written_money.get(key, || self.write_money(minor, currency, decimals))
+        self.money_cache.get(key, || self.write_money(minor, currency, decimals))
     }
 
     pub fn date(&self, style: DateStyle, at: DateTime) -> Option<String> {
         let minute = [at.month(), at.day(), at.hour(), at.minute()];
-        self.written_dates.get((style as u8, at.year(), minute), || self.write_date(style, at))
+        self.date_cache.get((style as u8, at.year(), minute), || self.write_date(style, at))
     }
 
     fn write_decimal(&self, minor: i128, decimals: u32) -> String {
@@ -118,7 +119,7 @@ impl Formats {
         let pattern = self.entries[if minor < 0 { "negative" } else { "positive" }];
         let mut amount = self.write_decimal(minor.unsigned_abs().into(), decimals);
         // A sign may touch the digits, but a word may not.
-        let is_word = |it: char| it.is_alphabetic() || it == '.';
+        let is_word = |c: char| c.is_alphabetic() || c == '.';
         if pattern.contains("¤#") && symbol.ends_with(is_word) {
             amount.insert_str(0, NO_BREAK_SPACE);
         } else if pattern.contains("#¤") && symbol.starts_with(is_word) {
@@ -129,8 +130,7 @@ impl Formats {
 
     fn write_date(&self, style: DateStyle, at: DateTime) -> Option<String> {
         let formatter = self.dates[style as usize].get_or_init(|| {
-            let formatter = DateFormatter::try_new(tag::locale(&self.date_locale).into(), style.fields());
-            formatter.ok().map(Box::new)
+            DateFormatter::try_new(tag::locale(&self.date_locale).into(), style.fields()).ok().map(Box::new)
         });
         let [month, day, hour, minute] = [at.month(), at.day(), at.hour(), at.minute()].map(i8::unsigned_abs);
         let at = input::DateTime {

@@ -55,11 +55,11 @@ impl Language {
         let mut sources = Vec::new();
         let (mut date_phrases, mut has_toml) = (DatePhrases::default(), false);
         for fallback in tag::fallbacks(tag) {
-            // The dates of `en.toml` have always applied to the languages that other TOML files add.
-            let has_its_dates = tag::base(fallback) == tag::base(tag) || (has_toml && tag::base(tag) != "zh");
+            // The date patterns of `en.toml` also apply to the languages that other TOML files add, except Chinese.
+            let uses_dates = tag::base(fallback) == tag::base(tag) || (has_toml && tag::base(tag) != "zh");
             for file in translations.0.iter().filter(|file| file.tag == fallback) {
                 sources.push(Source::Operator(Arc::clone(file)));
-                if let Some(phrases) = file.date_phrases.as_ref().filter(|_| has_its_dates) {
+                if let Some(phrases) = file.date_phrases.as_ref().filter(|_| uses_dates) {
                     has_toml = true;
                     for (key, phrase) in &phrases.0 {
                         date_phrases.0.entry(key.clone()).or_insert_with(|| phrase.clone());
@@ -74,7 +74,7 @@ impl Language {
         let is_own = |other: &str| tag::base(other) == tag::base(tag);
         let is_translated = sources.iter().any(|source| match source {
             Source::Operator(file) => is_own(&file.tag) && file.texts.contains_key(catalogue.prefix),
-            Source::BuiltIn(tag) => is_own(tag) && catalogue.tags().into_iter().any(|it| it == tag),
+            Source::BuiltIn(tag) => is_own(tag) && catalogue.tags().into_iter().any(|other| other == tag),
         });
         Language(Arc::new(Inner {
             tag: tag.to_owned(),
@@ -116,7 +116,7 @@ impl Language {
 
     /// Returns a text's default variant, with any placeholders as `{name}`.
     pub fn get(&self, key: &str) -> Option<&str> {
-        Some(self.message(key)?.1.plain.as_str())
+        self.message(key).map(|(_, message)| message.plain.as_str())
     }
 
     /// Like `get`, for a key that must exist.
@@ -260,8 +260,7 @@ impl Language {
 }
 
 fn value(values: &[(&str, &dyn Display)], name: &str) -> String {
-    let found = values.iter().find(|(it, _)| *it == name);
-    found.map_or_else(String::new, |(_, value)| value.to_string())
+    values.iter().find(|(other, _)| *other == name).map_or_else(String::new, |(_, value)| value.to_string())
 }
 
 impl Default for Language {

@@ -51,7 +51,7 @@ impl Languages {
     /// Like `find`, but with the formats of the reader's region.
     pub fn for_reader(&self, tag: &str) -> &Language {
         let exact = canonical_tag(tag).unwrap_or_default();
-        let region = self.regions.iter().find(|it| it.tag() == exact);
+        let region = self.regions.iter().find(|region| region.tag() == exact);
         region.unwrap_or_else(|| self.find(tag))
     }
 
@@ -74,16 +74,16 @@ impl Languages {
     /// Returns the best offered language for an `Accept-Language` header. Another region is better than another
     /// language.
     pub fn negotiate(&self, header: &str, is_offered: &dyn Fn(&Language) -> bool) -> Option<&Language> {
-        let mut best = (None, 0.0);
+        let (mut best, mut best_weight) = (None, 0.0);
         for (tag, weight) in weighted(header) {
             let closest = tag::with_parents(tag).filter_map(|tag| self.get(tag));
-            let siblings = self.all.iter().filter(|it| tag::base(it.tag()).eq_ignore_ascii_case(tag::base(tag)));
-            if weight > best.1
-                && let Some(language) = closest.chain(siblings).find(|it| is_offered(it))
+            let siblings = self.all.iter().filter(|other| tag::base(other.tag()).eq_ignore_ascii_case(tag::base(tag)));
+            if weight > best_weight
+                && let Some(language) = closest.chain(siblings).find(|language| is_offered(language))
             {
-                best = (Some(language), weight);
+                (best, best_weight) = (Some(language), weight);
             }
         }
-        best.0
+        best
     }
 }

@@ -71,7 +71,6 @@ pub(crate) fn parse(source: &str) -> Result<Vec<(String, Message)>, Mistake> {
     Ok(messages)
 }
 
-/// Returns where a slice of the source starts.
 fn offset(source: &str, slice: &str) -> usize {
     slice.as_ptr().addr() - source.as_ptr().addr()
 }
@@ -90,17 +89,17 @@ fn syntax_error(source: &str, error: &ParserError) -> Mistake {
     (before.trim_ascii_end().len().max(start), reason)
 }
 
-/// Refuses two slips that are valid Fluent, and that buyers would therefore read.
+/// Refuses two typing errors that are valid Fluent, and that buyers would therefore see.
 fn check_text(source: &str, text: &str) -> Result<(), Mistake> {
-    let is_name = |word: &str| word.starts_with(|it: char| it.is_ascii_lowercase());
+    let is_name = |word: &str| word.starts_with(|c: char| c.is_ascii_lowercase());
     let is_id = |word: &str| {
-        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
         is_name(word) && word.contains('-') && word.chars().all(is_allowed)
     };
     let starts_line = || source[..offset(source, text)].trim_end_matches(' ').ends_with('\n');
     let reason = if text.split('$').skip(1).any(is_name) {
         r#"a placeholder needs braces. Write { $name }, or { "$" } for a dollar sign"#
-    } else if text.split_once('=').is_some_and(|it| is_id(it.0.trim())) && starts_line() {
+    } else if text.split_once('=').is_some_and(|(before, _)| is_id(before.trim())) && starts_line() {
         "an indented line continues the text above. Remove the space before this ID"
     } else {
         return Ok(());
@@ -120,16 +119,14 @@ fn write_plain(parts: &[Part], out: &mut String) {
 
 impl Message {
     pub fn uses(&self, name: &str) -> bool {
-        self.names.iter().any(|(_, it)| it == name)
+        self.names.iter().any(|(_, used)| used == name)
     }
 
     /// Checks that a translation uses only what the English message has.
     pub fn check(&self, english: &Message) -> Result<(), Mistake> {
-        let Some((offset, name)) = self.names.iter().find(|(_, name)| !english.uses(name)) else {
-            return Ok(());
-        };
+        let Some((offset, name)) = self.names.iter().find(|(_, name)| !english.uses(name)) else { return Ok(()) };
         let mut known = Vec::from_iter(english.names.iter().map(|(_, name)| name.as_str()));
-        known.retain(|it| it.starts_with('$'));
+        known.retain(|name| name.starts_with('$'));
         known.sort_unstable();
         known.dedup();
         let reason = if name.starts_with('[') {
@@ -163,9 +160,7 @@ impl Message {
             Expression::Inline(InlineExpression::StringLiteral { value }) => {
                 return Ok(Part::Text(unescape_unicode_to_string(value).into_owned()));
             }
-            Expression::Inline(inline) => {
-                return self.placeholder(source, inline).map(Part::Placeholder);
-            }
+            Expression::Inline(inline) => return self.placeholder(source, inline).map(Part::Placeholder),
             Expression::Select { selector, variants } => (self.placeholder(source, selector)?, variants),
         };
         let mut variants = Vec::new();
@@ -173,7 +168,7 @@ impl Message {
             let key = match variant.key {
                 VariantKey::NumberLiteral { value } => value,
                 VariantKey::Identifier { name } => {
-                    if !CATEGORIES.iter().any(|(_, it)| *it == name) {
+                    if !CATEGORIES.iter().any(|(_, category)| *category == name) {
                         self.names.push((offset(source, name), format!("[{name}]")));
                     }
                     name
@@ -181,7 +176,7 @@ impl Message {
             };
             variants.push((key.to_owned(), self.compile(source, &variant.value)?));
         }
-        let default = written.iter().position(|it| it.default).unwrap_or(0);
+        let default = written.iter().position(|variant| variant.default).unwrap_or(0);
         Ok(Part::Select { name, variants, default })
     }
 
@@ -228,7 +223,7 @@ impl Texts {
                         Some(count) if name == "n" => count.to_string(),
                         _ => value_of(name),
                     };
-                    let find = |key: &str| variants.iter().position(|(it, _)| it == key);
+                    let find = |key: &str| variants.iter().position(|(other, _)| other == key);
                     let index = find(&value).or_else(|| find(self.category(&value)?));
                     self.write(&variants[index.unwrap_or(*default)].1, count, value_of, out);
                 }
@@ -239,7 +234,7 @@ impl Texts {
     fn category(&self, number: &str) -> Option<&'static str> {
         let number: Decimal = number.parse().ok()?;
         let category = self.plurals.as_ref()?.category_for(&number);
-        Some(CATEGORIES.into_iter().find(|it| it.0 == category)?.1)
+        CATEGORIES.into_iter().find_map(|(other, name)| (other == category).then_some(name))
     }
 
     pub fn json(&self, parts: &[Part]) -> Value {

@@ -1,17 +1,15 @@
 //! Names seats and ticket types, and chooses among an organiser's own translations. The shop, emails, PDFs, invoices and
 //! wallet passes all use these rules.
 
+use crate::tag::base;
 use crate::{DateStyle, Language};
 
 /// Chooses among pairs of a language tag and a text: the exact tag, or else another variant of its language.
 pub fn in_language<'a>(texts: impl IntoIterator<Item = (&'a str, &'a str)>, tag: &str) -> Option<&'a str> {
-    fn primary(tag: &str) -> &str {
-        tag.split(['-', '_']).next().unwrap_or_default()
-    }
     let is_exact = |own: &str| own.replace('_', "-").eq_ignore_ascii_case(&tag.replace('_', "-"));
     texts
         .into_iter()
-        .filter(|(own, text)| primary(own).eq_ignore_ascii_case(primary(tag)) && !text.trim().is_empty())
+        .filter(|(own, text)| base(own).eq_ignore_ascii_case(base(tag)) && !text.trim().is_empty())
         .min_by_key(|(own, _)| (!is_exact(own), *own))
         .map(|(_, text)| text)
 }
@@ -47,8 +45,7 @@ pub fn trip_section(first: &str, last: &str) -> String {
 pub fn humanize(id: &str) -> String {
     let words = id.replace(['-', '_'], " ");
     let mut chars = words.chars();
-    let initial = chars.next().into_iter().flat_map(char::to_uppercase);
-    initial.chain(chars).collect()
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
 }
 
 /// Returns whether the label of a row or seat, such as `Box 3`, needs no word before it.
@@ -62,9 +59,7 @@ pub fn has_word(label: &str) -> bool {
 impl Language {
     /// Writes the date in a time slot's name, such as `Entry 2083-03-02 10:00`, in this language. Other names stay.
     pub fn dated_section(&self, name: &str) -> String {
-        let Some(slot) = onsale_units::slot::SlotStart::from_name(name) else {
-            return name.to_owned();
-        };
+        let Some(slot) = onsale_units::slot::SlotStart::from_name(name) else { return name.to_owned() };
         self.list(&[slot.product, self.date(DateStyle::Short, slot.start)])
     }
 
@@ -95,17 +90,17 @@ impl Language {
         translate: &dyn Fn(&str) -> String,
     ) -> String {
         // A season ticket's type is named like the one that it was derived from.
-        let is_type = |base: &str| {
-            self.has(&format!("common.type.{base}")) || translate(base) != base || names.iter().any(|it| it.1 == base)
+        let is_type = |id: &str| {
+            self.has(&format!("common.type.{id}")) || translate(id) != id || names.iter().any(|(_, name)| *name == id)
         };
         let base = id.strip_prefix("season-").filter(|base| is_type(base)).unwrap_or(id);
-        let names = names.iter().copied().filter(|it| it.1 != id && it.1 != base);
+        let names = names.iter().copied().filter(|(_, name)| *name != id && *name != base);
         let named = |tag: &str| in_language(names.clone(), tag).map(str::to_owned);
         let listed = |id: &str| Some(translate(id)).filter(|name| name != id);
         if let Some(name) = listed(id).or_else(|| listed(base)).or_else(|| named(tag)) {
             return name;
         }
-        let any = || names.clone().min().map(|it| it.1.to_owned());
+        let any = || names.clone().min().map(|(_, name)| name.to_owned());
         let name = named("").or_else(|| named("en")).or_else(any).unwrap_or_else(|| humanize(base));
         // Only plain names are translated: "Child under 14" must keep its condition.
         let key = format!("common.type.{}", name.to_lowercase());

@@ -10,12 +10,12 @@ pub fn canonical_tag(text: &str) -> Option<String> {
     let text = text.trim();
     let mut subtags = text.split(['-', '_']);
     let mut tag = subtags.next()?.to_ascii_lowercase();
-    let is_language = matches!(tag.len(), 2 | 3) && tag.bytes().all(|it| it.is_ascii_lowercase());
+    let is_language = matches!(tag.len(), 2 | 3) && tag.bytes().all(|byte| byte.is_ascii_lowercase());
     if !is_language || text.len() > TAG_BYTES_MAX {
         return None;
     }
     for subtag in subtags {
-        if subtag.is_empty() || !subtag.bytes().all(|it| it.is_ascii_alphanumeric()) {
+        if subtag.is_empty() || !subtag.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
             return None;
         }
         // A region is in capitals, and a script starts with one.
@@ -36,8 +36,7 @@ pub fn weighted(header: &str) -> impl Iterator<Item = (&str, f32)> {
     header.split(',').map(|item| {
         let (value, parameter) = item.split_once(';').unwrap_or((item, ""));
         let weight = parameter.trim().strip_prefix("q=");
-        let weight = weight.and_then(|weight| weight.parse::<f32>().ok());
-        (value.trim(), weight.unwrap_or(1.0))
+        (value.trim(), weight.and_then(|weight| weight.parse::<f32>().ok()).unwrap_or(1.0))
     })
 }
 
@@ -53,12 +52,10 @@ pub(crate) fn fallbacks(tag: &str) -> Vec<&str> {
     tags
 }
 
-/// Returns the language without its script or region.
 pub(crate) fn base(tag: &str) -> &str {
     tag.split(['-', '_']).next().unwrap_or(tag)
 }
 
 pub(crate) fn locale(tag: &str) -> Locale {
-    let locale = with_parents(tag).find_map(|tag| Locale::try_from_str(tag).ok());
-    locale.unwrap_or(Locale::UNKNOWN)
+    with_parents(tag).find_map(|tag| Locale::try_from_str(tag).ok()).unwrap_or(Locale::UNKNOWN)
 }

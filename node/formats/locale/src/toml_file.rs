@@ -52,7 +52,7 @@ pub(crate) fn parse(source: &str, dates: &mut DatePhrases) -> Result<Vec<(String
         for (key, phrase) in phrases {
             let key = format!("{table}.{key}");
             let message = convert(phrase.get_ref(), phrase.span().start)?;
-            if let Some([_, english, _]) = DEFAULTS.into_iter().find(|it| it[0] == key) {
+            if let Some([_, english, _]) = DEFAULTS.into_iter().find(|[name, ..]| *name == key) {
                 check_date(&key, &message, english)?;
                 dates.0.insert(key, message.plain);
             } else if COMMON.english(&key).is_some() {
@@ -97,7 +97,7 @@ impl DatePhrases {
     }
 
     pub fn get(&self, tag: &str, key: &str) -> Option<&str> {
-        let [_, english, chinese] = DEFAULTS.into_iter().find(|it| it[0] == key)?;
+        let [_, english, chinese] = DEFAULTS.into_iter().find(|[name, ..]| *name == key)?;
         let default = if tag::base(tag) == "zh" { chinese } else { english };
         Some(self.0.get(key).map_or(default, String::as_str))
     }

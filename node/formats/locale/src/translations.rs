@@ -59,17 +59,19 @@ impl Translations {
 
     /// Checks the IDs and placeholders that belong to one catalogue or to the common one.
     pub fn check(&self, catalogue: &Catalogue) -> Result<(), String> {
-        self.0.iter().try_for_each(|file| file.check(&[catalogue], false))
+        let reports_unknown = false;
+        self.0.iter().try_for_each(|file| file.check(&[catalogue], reports_unknown))
     }
 
     /// Checks every ID and placeholder against all catalogues of the program.
     pub fn check_all(&self, catalogues: &[&Catalogue]) -> Result<(), String> {
-        self.0.iter().try_for_each(|file| file.check(catalogues, true))
+        let reports_unknown = true;
+        self.0.iter().try_for_each(|file| file.check(catalogues, reports_unknown))
     }
 
     /// Returns each file with its number of texts.
     pub fn files(&self) -> Vec<(&Path, usize)> {
-        let count = |file: &File| file.texts.values().map(|it| it.messages.len()).sum::<usize>();
+        let count = |file: &File| file.texts.values().map(|texts| texts.messages.len()).sum::<usize>();
         Vec::from_iter(self.0.iter().map(|file| (file.path.as_path(), count(file))))
     }
 }
@@ -82,10 +84,8 @@ impl File {
         let source = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)
             .map_err(|error| refuse(&error.to_string()))?;
         let mut file = File { path: path.to_owned(), source: source.replace("\r\n", "\n"), tag, ..File::default() };
-        match file.parse(is_toml) {
-            Ok(()) => Ok(file),
-            Err(mistake) => Err(file.describe(mistake)),
-        }
+        file.parse(is_toml).map_err(|mistake| file.describe(mistake))?;
+        Ok(file)
     }
 
     fn parse(&mut self, is_toml: bool) -> Result<(), Mistake> {
@@ -100,21 +100,20 @@ impl File {
                 continue;
             }
             let (prefix, key) = id.split_once('.').unwrap_or((id.as_str(), ""));
-            let texts = self.texts.entry(prefix.to_owned());
-            texts.or_insert_with(|| Texts::new(&self.tag)).insert(key, message)?;
+            self.texts.entry(prefix.to_owned()).or_insert_with(|| Texts::new(&self.tag)).insert(key, message)?;
         }
         Ok(())
     }
 
-    /// Reports the first mistake in the file.
-    fn check(&self, catalogues: &[&Catalogue], are_all: bool) -> Result<(), String> {
+    /// Reports the first mistake in the file. With `reports_unknown`, an ID of any other catalogue is a mistake.
+    fn check(&self, catalogues: &[&Catalogue], reports_unknown: bool) -> Result<(), String> {
         let mut mistakes = Vec::new();
         for (prefix, texts) in &self.texts {
-            let catalogue = catalogues.iter().copied().chain([&COMMON]).find(|it| it.prefix == prefix.as_str());
+            let catalogue = catalogues.iter().copied().chain([&COMMON]).find(|known| known.prefix == prefix.as_str());
             for (key, message) in &texts.messages {
                 mistakes.extend(match catalogue {
                     Some(catalogue) => catalogue.check(key, message).err(),
-                    None => are_all.then(|| unknown_id(&format!("{prefix}.{key}"), message)),
+                    None => reports_unknown.then(|| unknown_id(&format!("{prefix}.{key}"), message)),
                 });
             }
         }
@@ -124,12 +123,9 @@ impl File {
     fn describe(&self, (offset, reason): Mistake) -> String {
         // The placeholders of TOML files have no dollar sign.
         let reason = if self.date_phrases.is_some() { reason.replace('$', "") } else { reason };
-        refusal(&self.path, line_at(self.source.as_bytes(), offset), &reason)
+        let line = line_at(self.source.as_bytes(), offset);
+        format!("cannot use the language file {}, line {line}: {reason}", self.path.display())
     }
-}
-
-fn refusal(path: &Path, line: usize, reason: &str) -> String {
-    format!("cannot use the language file {}, line {line}: {reason}", path.display())
 }
 
 fn date_locale(message: &Message) -> Result<String, Mistake> {

@@ -39,8 +39,7 @@ pub(super) fn table_order(seats: &[Point]) -> Option<Vec<usize>> {
     }
     let nearest = (0..seats.len()).map(|at| {
         let others = seats.iter().enumerate().filter(|(other, _)| *other != at);
-        let distances = others.map(|(_, other)| distance(seats[at], *other));
-        distances.fold(f64::INFINITY, f64::min)
+        others.map(|(_, other)| distance(seats[at], *other)).fold(f64::INFINITY, f64::min)
     });
     let nearest: Vec<f64> = nearest.collect();
     // Two seats at the same position have no stable order: every import would swap them.
@@ -95,7 +94,6 @@ fn depth(seats: &[Point], centre: Point) -> f64 {
     2.0 * (spread.max(0.0) / seats.len() as f64).sqrt()
 }
 
-/// Returns the distances between successive seats.
 pub(super) fn spacings(seats: &[Point]) -> Vec<f64> {
     seats.windows(2).map(|pair| distance(pair[0], pair[1])).collect()
 }
@@ -108,7 +106,6 @@ pub(super) fn pitch(spacings: impl Iterator<Item = f64>) -> Option<f64> {
     spacings.get(spacings.len().saturating_sub(1) / 2).copied()
 }
 
-/// Returns whether each spacing of a row is an aisle.
 pub(super) fn aisles(spacings: &[f64], section_pitch: Option<f64>) -> Vec<bool> {
     let row_pitch = if spacings.len() >= SPACINGS_MIN { pitch(spacings.iter().copied()) } else { section_pitch };
     let widest = row_pitch.map_or(f64::INFINITY, |pitch| pitch * AISLE_PITCHES);
@@ -130,32 +127,26 @@ fn path_length(seats: &[Point], order: &[usize]) -> f64 {
 fn axis_order(seats: &[Point]) -> Vec<usize> {
     let tenths = |value: f64| (value * 10.0).round() as i128;
     let n = seats.len() as i128;
-    let (mut x, mut y, mut xx, mut yy, mut xy) = (0, 0, 0, 0, 0);
-    // Sum the coordinates and their products, from which the variances and the covariance follow.
+    let (mut sum_x, mut sum_y, mut xx, mut yy, mut xy) = (0, 0, 0, 0, 0);
     for seat in seats {
-        let point = (tenths(seat.x), tenths(seat.y));
-        x += point.0;
-        y += point.1;
-        xx += point.0 * point.0;
-        yy += point.1 * point.1;
-        xy += point.0 * point.1;
+        let (x, y) = (tenths(seat.x), tenths(seat.y));
+        sum_x += x;
+        sum_y += y;
+        xx += x * x;
+        yy += y * y;
+        xy += x * y;
     }
     // The axis satisfies tan(2 × angle) = 2 cov(x, y) / (var(x) − var(y)). Both terms are scaled by n², which cancels
     // out and avoids a division.
-    let double_covariance = 2 * (n * xy - x * y);
-    let variance_gap = (n * xx - x * x) - (n * yy - y * y);
+    let double_covariance = 2 * (n * xy - sum_x * sum_y);
+    let variance_gap = (n * xx - sum_x * sum_x) - (n * yy - sum_y * sum_y);
     let angle = 0.5 * (double_covariance as f64).atan2(variance_gap as f64);
     let (sin, cos) = angle.sin_cos();
-    // Sort by the projection onto the axis, and break ties by x and then y.
-    let key = |index: &usize| {
-        let seat = seats[*index];
-        (seat.x * cos + seat.y * sin, seat.x, seat.y)
-    };
+    let projection = |seat: Point| seat.x * cos + seat.y * sin;
     let mut order: Vec<usize> = (0..seats.len()).collect();
     order.sort_by(|a, b| {
-        let (a, b) = (key(a), key(b));
-        let axis = a.0.total_cmp(&b.0);
-        axis.then(a.1.total_cmp(&b.1)).then(a.2.total_cmp(&b.2))
+        let (a, b) = (seats[*a], seats[*b]);
+        projection(a).total_cmp(&projection(b)).then(a.x.total_cmp(&b.x)).then(a.y.total_cmp(&b.y))
     });
     // The end that is listed first is the row's start.
     if order.last() < order.first() {

@@ -82,13 +82,8 @@ pub(crate) fn add_stage(plan: &mut Plan, label: &str) {
     plan.size = Size { width: (high.x + shift.x + MARGIN).ceil(), height: (high.y + shift.y + MARGIN).ceil() };
 }
 
-/// Returns the top left and bottom right corners of all seats and areas.
 fn bounds(zones: &[Zone]) -> (Point, Point) {
-    let points = zones.iter().flat_map(|zone| {
-        let seats = zone.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.position.plus(seat.position)));
-        seats.chain(zone.areas.iter().flat_map(Area::outline)).map(|point| zone.position.plus(point))
-    });
-    Point::bounds(points).unwrap_or_default()
+    Point::bounds(zones.iter().flat_map(Zone::points)).unwrap_or_default()
 }
 
 pub(crate) fn standing_area(name: &str, places: u32, category: &str) -> Area {

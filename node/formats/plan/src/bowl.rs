@@ -10,10 +10,8 @@ mod oval;
 mod tiers;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use block::{Block, RowSeats, SEAT_PITCH};
-use onsale_core::venue::Attributes;
 use oval::Oval;
 use tiers::{Tier, tiers};
 
@@ -56,13 +54,12 @@ pub fn bowl(seats: u32) -> Plan {
     trim(&mut blocks, seated);
 
     let depth = tiers(rows).iter().map(Tier::depth_end).fold(0.0, f64::max) + MARGIN;
-    let centre = Point::new(oval.a + depth, oval.b + depth).ceil();
+    let centre = Point::new(oval.half_length + depth, oval.half_width + depth).ceil();
     let mut zones = vec![pitch(scale, centre)];
     if standing > 0 {
         zones.push(terrace(&oval, &tiers(rows)[0], centre, standing));
     }
-    let seated_blocks = blocks.iter().filter(|block| block.seats() > 0);
-    zones.extend(seated_blocks.map(|block| block.zone(centre)));
+    zones.extend(blocks.iter().filter(|block| block.seats() > 0).map(|block| block.zone(centre)));
     Plan {
         name: format!("Stadium of {seats} places"),
         categories: categories(&zones),
@@ -73,10 +70,7 @@ pub fn bowl(seats: u32) -> Plan {
 }
 
 fn standing_places(seats: u32) -> u32 {
-    match seats {
-        ..1_000 => 0,
-        seats => (seats / 12 / 50 * 50).min(5_000),
-    }
+    if seats < 1_000 { 0 } else { (seats / 12 / 50 * 50).min(5_000) }
 }
 
 fn seat_count(blocks: &[Block]) -> u32 {
@@ -205,16 +199,11 @@ impl Block {
                 seat_guid: format!("{}-{number}-{}", self.name, seat + 1),
                 seat_number: (seat + 1).to_string(),
                 position: point.minus(first).round_to_tenths(),
-                category: self.category_name(attributes),
+                category: convention::format_category(CATEGORIES[self.category].0, attributes).into(),
                 ..Seat::default()
             }
         });
         Row { row_number: number.to_string(), position: first, seats: seats.collect(), ..Row::default() }
-    }
-
-    fn category_name(&self, attributes: Attributes) -> Arc<str> {
-        let (base, _) = CATEGORIES[self.category];
-        convention::format_category(base, attributes).into()
     }
 }
 

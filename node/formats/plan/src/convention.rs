@@ -27,9 +27,13 @@ fn wheelchair_access(text: &str) -> Option<bool> {
          rullstol roulant pmr ruedas cadeirante rotelle 轮椅 輪椅 車椅子 車いす 휠체어 ♿";
     const NEGATIONS: &str = "no not non without nicht kein keine niet geen ej inte pas sans sin não senza";
     let text = text.to_lowercase().replace("wheel chair", "wheelchair");
-    let at = WORDS.split_whitespace().filter_map(|word| text.find(word)).min();
-    let before = &text[..at.or((text == "ada" || text == "wheel").then_some(0))?];
-    let is_negation = |word: &str| NEGATIONS.split(' ').any(|it| it == word);
+    let first_mention = WORDS.split_whitespace().filter_map(|word| text.find(word)).min();
+    let before = match first_mention {
+        Some(at) => &text[..at],
+        None if text == "ada" || text == "wheel" => "",
+        None => return None,
+    };
+    let is_negation = |word: &str| NEGATIONS.split(' ').any(|negation| negation == word);
     let is_denied = before.split(|c: char| !c.is_alphabetic()).any(is_negation)
         || ["not", "non", "in", "un", "非"].iter().any(|prefix| before.ends_with(prefix))
         || ["不可", "不能", "不适", "不適"].iter().any(|word| text.contains(word));
@@ -41,7 +45,6 @@ pub(super) fn mentions_wheelchair(text: &str) -> bool {
     wheelchair_access(text) == Some(true)
 }
 
-/// Returns whether a text says something like "not wheelchair accessible".
 pub(super) fn denies_wheelchair(text: &str) -> bool {
     wheelchair_access(text) == Some(false)
 }
@@ -58,9 +61,7 @@ pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
         attributes: Attributes::default(),
         blocked: NOT_FOR_SALE.iter().any(|word| name.eq_ignore_ascii_case(word)),
     };
-    let Some((base, words)) = split_brackets(name) else {
-        return plain;
-    };
+    let Some((base, words)) = split_brackets(name) else { return plain };
     let mut bits = 0;
     let mut blocked = false;
     for word in words.split(',') {
@@ -77,7 +78,7 @@ pub(super) fn parse_category(name: &str) -> CategoryName<'_> {
 
 /// The inverse of `parse_category`, for seats that are for sale.
 pub(super) fn format_category(base: &str, attributes: Attributes) -> String {
-    SeatFlags::new(attributes, false).append_to(base)
+    SeatFlags(attributes.0).append_to(base)
 }
 
 /// A seat's attributes, and whether it is blocked.
@@ -108,8 +109,7 @@ impl SeatFlags {
             (SeatFlags::RESTRICTED_VIEW, RESTRICTED_VIEW),
             (SeatFlags::BLOCKED, BLOCKED),
         ];
-        let present = all.into_iter().filter(|(flag, _)| self.0 & flag.0 != 0);
-        let words = Vec::from_iter(present.map(|(_, word)| word));
+        let words = Vec::from_iter(all.into_iter().filter(|(flag, _)| self.0 & flag.0 != 0).map(|(_, word)| word));
         if words.is_empty() { base.to_owned() } else { format!("{base} [{}]", words.join(", ")) }
     }
 }
@@ -131,7 +131,6 @@ pub(super) struct StandingLabel<'a> {
     pub category: Option<&'a str>,
 }
 
-/// Returns `None` if the text does not declare a standing area.
 pub(super) fn parse_standing(text: &str) -> Option<StandingLabel<'_>> {
     let inside = text.strip_suffix(']')?;
     // The category's name may contain brackets too, so search for the keyword.
@@ -150,11 +149,9 @@ pub(super) fn standing_text(name: &str, capacity: u32, category: &str) -> String
     format!("{name} [standing {capacity}: {category}]")
 }
 
-/// Splits `name [words]` into its two parts. The name may be empty.
 fn split_brackets(text: &str) -> Option<(&str, &str)> {
     let inside = text.strip_suffix(']')?;
-    let parts = inside.rsplit_once(" [");
-    parts.or_else(|| Some(("", inside.strip_prefix('[')?)))
+    inside.rsplit_once(" [").or_else(|| Some(("", inside.strip_prefix('[')?)))
 }
 
 #[cfg(test)]

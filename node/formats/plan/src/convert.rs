@@ -8,10 +8,9 @@ mod shapes;
 use categories::Categories;
 use onsale_core::venue::Venue;
 use onsale_proto::channel::v1::SeatMap;
-use onsale_units::Message;
 use section::SectionBuilder;
 
-use super::error::PlanError;
+use super::error::{PlanError, invalid};
 use super::model::{Plan, Point};
 use super::report::{Report, Warnings};
 use super::{Imported, Options, identity, stage};
@@ -57,8 +56,7 @@ pub(super) fn convert(plan: &Plan, mut warnings: Warnings, options: &Options) ->
     report.warnings_left_out = warnings.left_out;
     let (mut sections, plans): (Vec<_>, _) = built.into_iter().unzip();
     crate::slots::convert_names(&mut sections);
-    let size = Point::new(plan.size.width, plan.size.height);
-    let size = size.rounded();
+    let size = Point::new(plan.size.width, plan.size.height).rounded();
     Ok(Imported {
         venue: Venue { sections: plans },
         seat_map: SeatMap {
@@ -74,10 +72,6 @@ pub(super) fn convert(plan: &Plan, mut warnings: Warnings, options: &Options) ->
         blocked,
         report,
     })
-}
-
-fn invalid(path: impl Into<String>, reason: impl Into<Message>) -> PlanError {
-    PlanError::Invalid { place: path.into(), what: reason.into() }
 }
 
 #[cfg(test)]

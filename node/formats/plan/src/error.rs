@@ -39,6 +39,10 @@ pub enum PlanError {
     Empty,
 }
 
+pub(crate) fn invalid(path: impl Into<String>, reason: impl Into<Message>) -> PlanError {
+    PlanError::Invalid { place: path.into(), what: reason.into() }
+}
+
 impl From<PlanError> for Message {
     fn from(error: PlanError) -> Message {
         match error {
@@ -52,12 +56,10 @@ impl From<PlanError> for Message {
 const SHOWN_MAX: usize = 20;
 
 fn name_duplicates(ids: &u32, sample: &[Duplicate]) -> String {
-    let examples = sample.iter().take(SHOWN_MAX);
-    let examples: Vec<String> = examples.map(Duplicate::to_string).collect();
-    let rest = (*ids as usize).saturating_sub(examples.len());
-    match rest {
+    let examples: Vec<String> = sample.iter().take(SHOWN_MAX).map(Duplicate::to_string).collect();
+    match (*ids as usize).saturating_sub(examples.len()) {
         0 => examples.join("; "),
-        rest => format!("{}; and {rest} more", examples.join("; ")),
+        omitted => format!("{}; and {omitted} more", examples.join("; ")),
     }
 }
 

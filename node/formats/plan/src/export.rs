@@ -4,17 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_core::venue::Attributes;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan};
 use onsale_proto::channel::v1;
 
-use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};
+use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone, tenths};
 use super::{adjacency, convention};
 
 pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
     let mut names = CategoryNames::new(&seat_map.categories);
     let zones = (seat_map.sections.iter()).map(|section| zone(section, &mut names));
-    let shapes = seat_map.stage.iter().chain(&seat_map.shapes);
-    let areas: Vec<Area> = shapes.map(shape_area).collect();
+    let areas: Vec<Area> = seat_map.stage.iter().chain(&seat_map.shapes).map(shape_area).collect();
     let drawing = (!areas.is_empty()).then(|| Zone { name: "Drawing".into(), areas, ..Zone::default() });
     let zones = zones.chain(drawing).collect();
     let plan = Plan {
@@ -24,7 +23,7 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
         size: Size { width: seat_map.width, height: seat_map.height },
         wheelchair_marks: None,
     };
-    Plan { wheelchair_marks: crate::wheelchairs::settled(&plan), ..plan }
+    Plan { wheelchair_marks: crate::wheelchairs::choice_to_record(&plan), ..plan }
 }
 
 /// A plan encodes seat attributes, such as wheelchair access, in the category's name. This builds those names, and
@@ -32,17 +31,17 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
 struct CategoryNames<'s> {
     base_categories: &'s [v1::Category],
     declared: Vec<Category>,
+    /// The names by category index and attribute bits.
     cache: BTreeMap<(u32, u8), Arc<str>>,
 }
 
 impl<'s> CategoryNames<'s> {
     fn new(base_categories: &'s [v1::Category]) -> CategoryNames<'s> {
         let declare = |category: &v1::Category| Category { name: category.name.clone(), color: category.color.clone() };
-        let name = |(index, category): (usize, &v1::Category)| ((index as u32, 0), Arc::from(category.name.as_str()));
         CategoryNames {
             base_categories,
             declared: base_categories.iter().map(declare).collect(),
-            cache: base_categories.iter().enumerate().map(name).collect(),
+            cache: BTreeMap::new(),
         }
     }
 
@@ -54,7 +53,7 @@ impl<'s> CategoryNames<'s> {
         let base_category = self.base_categories.get(category as usize);
         let base = base_category.map_or("", |base_category| base_category.name.as_str());
         let name = convention::format_category(base, attributes);
-        if let Some(base_category) = base_category {
+        if let Some(base_category) = base_category.filter(|_| attributes.0 != 0) {
             self.declared.push(Category { name: name.clone(), color: base_category.color.clone() });
         }
         let name: Arc<str> = name.into();
@@ -117,6 +116,18 @@ pub(super) fn attributes(seat: &v1::Seat) -> Attributes {
     ];
     let bit = |(has, attribute): (bool, Attributes)| if has { attribute.0 } else { 0 };
     Attributes(bits.into_iter().map(bit).sum())
+}
+
+/// Converts the rows of a seat map to those of a sale's inventory.
+pub(super) fn row_plans(rows: &[v1::Row]) -> Vec<RowPlan> {
+    let seat = |seat: &v1::Seat| SeatPlan {
+        x: tenths(seat.x),
+        y: tenths(seat.y),
+        category: seat.category as u16,
+        attributes: attributes(seat),
+        aisle_after: seat.aisle_after,
+    };
+    rows.iter().map(|row| RowPlan { seats: row.seats.iter().map(seat).collect() }).collect()
 }
 
 fn seat(seat: &v1::Seat, names: &mut CategoryNames<'_>) -> Seat {

@@ -27,8 +27,7 @@ pub(super) fn assign_ids(plan: &Plan, dedupe: bool, report: &mut Report) -> Resu
     let is_unique = |ids: &Counts<'_>, id: &str| ids.get(id) == Some(&1);
     let candidates: Vec<Option<&str>> = seats(plan)
         .map(|seat| {
-            let uuid = seat.seat.uuid.as_deref();
-            let uuid = uuid.filter(|id| is_unique(&uuids, id));
+            let uuid = seat.seat.uuid.as_deref().filter(|id| is_unique(&uuids, id));
             let guid = Some(seat.seat.seat_guid.as_str());
             uuid.or_else(|| guid.filter(|id| is_unique(&guids, id)))
         })
@@ -64,7 +63,8 @@ struct SeatEntry<'p> {
 
 impl<'p> SeatEntry<'p> {
     fn path(&self) -> String {
-        seat_path(self.zone.0, self.row.0, self.index)
+        let ((zone, _), (row, _)) = (self.zone, self.row);
+        seat_path(zone, row, self.index)
     }
 
     /// Returns the ID that the seat gets if there are no duplicates.
@@ -85,10 +85,10 @@ pub(super) fn seat_path(zone: usize, row: usize, seat: usize) -> String {
 }
 
 fn seats(plan: &Plan) -> impl Iterator<Item = SeatEntry<'_>> {
-    plan.zones.iter().enumerate().flat_map(|zone| {
-        zone.1.rows.iter().enumerate().flat_map(move |row| {
-            let entry = move |(index, seat)| SeatEntry { zone, row, index, seat };
-            row.1.seats.iter().enumerate().map(entry)
+    plan.zones.iter().enumerate().flat_map(|(zone_index, zone)| {
+        zone.rows.iter().enumerate().flat_map(move |(row_index, row)| {
+            let entry = move |(index, seat)| SeatEntry { zone: (zone_index, zone), row: (row_index, row), index, seat };
+            row.seats.iter().enumerate().map(entry)
         })
     })
 }

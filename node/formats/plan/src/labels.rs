@@ -1,7 +1,7 @@
-//! An index of single seats by label, for partners' holds.
+//! Finds the seat that a partner names by its label when it asks for a hold.
 //!
-//! `names` scans the plan, and reads a dash as a range. Here a label is one place, so every separator means the same:
-//! `Stalls/A/3`, `stalls a-3` and `Stalls, row A, seat 03` are one seat.
+//! A label is always one place, so all separators are equal: `Stalls/A/3`, `stalls a-3` and `Stalls, row A, seat 03`
+//! are the same seat. The module `names` differs, because it reads a dash as a range.
 
 use std::collections::HashMap;
 
@@ -51,14 +51,13 @@ impl Labels {
 
     /// Returns the number of sections and seats, as a measure of memory.
     pub fn size(&self) -> usize {
-        self.sections.iter().map(|it| 1 + it.seats.len()).sum()
+        self.sections.iter().map(|section| 1 + section.seats.len()).sum()
     }
 
     /// Returns a seat's label, or the section's name for a standing place.
     pub fn label(&self, section: u32, seat: u32) -> String {
-        self.sections
-            .get(section as usize)
-            .map_or_else(String::new, |it| it.name.clone() + it.seats.get(seat as usize).map_or("", String::as_str))
+        let Some(section) = self.sections.get(section as usize) else { return String::new() };
+        section.name.clone() + section.seats.get(seat as usize).map_or("", String::as_str)
     }
 
     /// Returns the only place that a label can mean, or a message for the caller.
@@ -68,13 +67,15 @@ impl Labels {
         }
         let typed = words(label);
         let (mut matches, mut elsewhere) = (Vec::new(), Vec::new());
+        // Try every split of the words into a section's name and a seat. `elsewhere` collects suggestions.
         for at in 0..=typed.len() {
-            let (section, rest) = typed.split_at(at);
-            for &place in self.places.get(rest).into_iter().flatten() {
-                let omits_section = section.is_empty() && !rest.is_empty();
-                if omits_section || self.sections[place.0 as usize].words == section {
+            let (section, seat) = typed.split_at(at);
+            for &place in self.places.get(seat).into_iter().flatten() {
+                let (section_index, _) = place;
+                let omits_section = section.is_empty() && !seat.is_empty();
+                if omits_section || self.sections[section_index as usize].words == section {
                     matches.push(place);
-                } else if !rest.is_empty() {
+                } else if !seat.is_empty() {
                     elsewhere.push(place);
                 }
             }
@@ -104,7 +105,7 @@ impl Labels {
     }
 
     fn list(&self, places: &[Place]) -> String {
-        let names = places.iter().take(CANDIDATES_MAX).map(|it| format!("{:?}", self.name(*it)));
+        let names = places.iter().take(CANDIDATES_MAX).map(|place| format!("{:?}", self.name(*place)));
         Vec::from_iter(names).join(", ")
     }
 }
@@ -112,11 +113,11 @@ impl Labels {
 /// Splits a label into runs of letters and runs of digits, without case, accents or leading zeros.
 fn words(label: &str) -> Vec<String> {
     let letters = Vec::from_iter(onsale_units::text::simplify(label).chars());
-    let kind = |it: &char| (it.is_alphanumeric(), it.is_ascii_digit());
+    let kind = |c: &char| (c.is_alphanumeric(), c.is_ascii_digit());
     letters
         .chunk_by(|a, b| kind(a) == kind(b))
         .filter(|run| run[0].is_alphanumeric())
-        .map(|run| String::from_iter(run.iter().skip_while(|it| **it == '0')))
+        .map(|run| String::from_iter(run.iter().skip_while(|c| **c == '0')))
         .filter(|word| word != "row" && word != "seat")
         .collect()
 }

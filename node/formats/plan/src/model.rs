@@ -65,6 +65,11 @@ impl Point {
     }
 }
 
+/// Converts a coordinate to tenths of a unit, saturating.
+pub(crate) fn tenths(value: f64) -> i32 {
+    (value * 10.0).round() as i32
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Zone {
     pub name: String,
@@ -75,6 +80,14 @@ pub struct Zone {
     pub position: Point,
     pub rows: Vec<Row>,
     pub areas: Vec<Area>,
+}
+
+impl Zone {
+    /// Returns the absolute positions of all seats, and of the corners of all areas.
+    pub(crate) fn points(&self) -> impl Iterator<Item = Point> {
+        let seats = self.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.position.plus(seat.position)));
+        seats.chain(self.areas.iter().flat_map(Area::outline)).map(|point| self.position.plus(point))
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -189,7 +202,6 @@ impl Plan {
     }
 
     pub fn seats(&self) -> impl Iterator<Item = &Seat> {
-        let rows = self.zones.iter().flat_map(|zone| &zone.rows);
-        rows.flat_map(|row| &row.seats)
+        self.zones.iter().flat_map(|zone| &zone.rows).flat_map(|row| &row.seats)
     }
 }

@@ -65,9 +65,7 @@ const SUGGESTIONS_MAX: usize = 10;
 
 /// Returns the names of the seats. A new name starts with each row, and wherever the numbering changes direction.
 pub fn seat_names(map: &SeatMap, seats: SeatRange) -> Vec<Named<'_>> {
-    let Some(section) = map.sections.get(usize::from(seats.section)) else {
-        return Vec::new();
-    };
+    let Some(section) = map.sections.get(usize::from(seats.section)) else { return Vec::new() };
     if section.rows.is_empty() {
         return vec![Named { section: &section.name, row: "", first: "", last: "", count: seats.count }];
     }
@@ -188,13 +186,13 @@ pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameEr
 
 /// Returns every match of a name. This is for searches, where ambiguity is not an error.
 pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
-    find_closest(map, &fold(name)).into_iter().map(|it| it.seats).collect()
+    find_closest(map, &fold(name)).into_iter().map(|found| found.seats).collect()
 }
 
 /// Returns the matches of the first spelling that has any: as typed, with the only section's name in front, or with the
 /// section respelled. Each is tried exactly, and then without accents and character width.
 fn find_closest(map: &SeatMap, query: &str) -> Vec<Match> {
-    let mut live = map.sections.iter().filter(|it| !it.retired);
+    let mut live = map.sections.iter().filter(|section| !section.retired);
     let only_section = live.next().filter(|_| live.next().is_none());
     let only_section = only_section.map(|section| format!("{}/{query}", section.name));
     let respelled = std::iter::once_with(|| respell_section(map, query));
@@ -222,10 +220,8 @@ fn reversal_error(map: &SeatMap, name: &str, seats: SeatRange) -> NameError {
 fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
     let mut matches = Vec::new();
     for (number, section) in (0..).zip(&map.sections) {
-        let Some(rest) = strip_segment(query, &normalise(&section.name)) else {
-            continue;
-        };
-        let is_retired = |row: &Row| !row.seats.is_empty() && row.seats.iter().all(|it| it.retired);
+        let Some(rest) = strip_segment(query, &normalise(&section.name)) else { continue };
+        let is_retired = |row: &Row| !row.seats.is_empty() && row.seats.iter().all(|seat| seat.retired);
         for (offset, row) in rows(section).filter(|(_, row)| !is_retired(row)) {
             let label = normalise(&row.label);
             let ranges: Vec<Range<usize>> = if label == rest {
@@ -247,7 +243,7 @@ fn find(map: &SeatMap, query: &str, normalise: Normaliser) -> Vec<Match> {
 /// Returns the index ranges in a row that match a seat number, or two numbers joined by a dash.
 fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize>> {
     let mut positions: HashMap<String, Vec<usize>> = HashMap::new();
-    for (at, seat) in row.seats.iter().enumerate().filter(|(_, it)| !it.retired) {
+    for (at, seat) in row.seats.iter().enumerate().filter(|(_, seat)| !seat.retired) {
         positions.entry(normalise(&seat.number)).or_default().push(at);
     }
     // A query longer than two seat numbers and a dash cannot match. Stopping here bounds the work below.
@@ -266,14 +262,12 @@ fn find_in_row(row: &Row, query: &str, normalise: Normaliser) -> Vec<Range<usize
         // Two matches of each end show that a range is ambiguous; all pairs would take quadratic time.
         for from in lookup(first).into_iter().take(2) {
             // A row may be numbered from either side.
-            let ends = lookup(last).into_iter().take(2);
-            matches.extend(ends.map(|to| from.min(to)..from.max(to) + 1));
+            matches.extend(lookup(last).into_iter().take(2).map(|to| from.min(to)..from.max(to) + 1));
         }
     }
     matches
 }
 
-/// Returns the rows of a section, each with the index of its first seat.
 fn rows(section: &Section) -> impl Iterator<Item = (u32, &Row)> {
     section.rows.iter().scan(0, |offset, row| {
         let first = *offset;
@@ -282,13 +276,11 @@ fn rows(section: &Section) -> impl Iterator<Item = (u32, &Row)> {
     })
 }
 
-/// Returns what follows a name and a slash.
 fn strip_segment<'a>(query: &'a str, name: &str) -> Option<&'a str> {
     let rest = query.strip_prefix(name)?;
     rest.trim_start().strip_prefix('/').map(str::trim_start)
 }
 
-/// Lowercases a name and collapses its whitespace.
 fn fold(name: &str) -> String {
     let words: Vec<&str> = name.split_whitespace().collect();
     words.join(" ").to_lowercase()
@@ -296,7 +288,7 @@ fn fold(name: &str) -> String {
 
 /// Names the first part of `query` that the plan lacks (section, row or seat), and lists the alternatives.
 fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameError {
-    let sections = map.sections.iter().filter(|it| !it.retired);
+    let sections = map.sections.iter().filter(|section| !section.retired);
     let section = sections.clone().find_map(|section| {
         let name = fold(&section.name);
         let rest = strip_segment(query, &name).or((query == name).then_some(""))?;
@@ -327,10 +319,12 @@ impl fmt::Display for Named<'_> {
     /// Writes the syntax that `resolve` parses.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Named { section, row, first, last, count } = self;
-        match (row.is_empty() && first.is_empty(), count) {
-            (true, _) => write!(f, "{section}: {count} standing"),
-            (false, 1) => write!(f, "{section}/{row}/{first}"),
-            (false, _) => write!(f, "{section}/{row}/{first}-{last}"),
+        if row.is_empty() && first.is_empty() {
+            write!(f, "{section}: {count} standing")
+        } else if *count == 1 {
+            write!(f, "{section}/{row}/{first}")
+        } else {
+            write!(f, "{section}/{row}/{first}-{last}")
         }
     }
 }

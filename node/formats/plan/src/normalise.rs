@@ -23,9 +23,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
     let (mut plan, mut warnings) = parse::parse(bytes, options.seats_max)?;
     wheelchairs::resolve(&mut plan, &mut warnings, options)?;
     let Imported { seat_map, blocked, report, .. } = match convert::convert(&plan, warnings, options) {
-        Err(PlanError::Empty) => {
-            return Ok(Normalised { plan, ..Normalised::default() });
-        }
+        Err(PlanError::Empty) => return Ok(Normalised { plan, ..Normalised::default() }),
         other => other?,
     };
     let mut ids = identity::assign_ids(&plan, true, &mut Report::default())?.into_iter();
@@ -70,14 +68,13 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
             text.text = convention::standing_text(&mapped.name, mapped.capacity, &category_at(mapped.category).name);
         }
     }
-    // Declare every category that is now in use.
-    let plain = seat_map.categories.iter().map(|it| (it.name.as_str(), it));
+    let plain = seat_map.categories.iter().map(|category| (category.name.as_str(), category));
     let marked = marked.iter().map(|(name, at)| (&**name, category_at(*at)));
     let all = plain.chain(marked);
     plan.categories =
         all.map(|(name, category)| Category { name: name.into(), color: category.color.clone() }).collect();
     mark_stage(&mut plan, &report.stage);
-    plan.wheelchair_marks = wheelchairs::settled(&plan);
+    plan.wheelchair_marks = wheelchairs::choice_to_record(&plan);
     Ok(Normalised { plan, seat_map, report })
 }
 

@@ -8,8 +8,8 @@ mod object;
 
 use onsale_units::file::{self, NotText};
 
-use super::error::PlanError;
-use super::model::{Plan, Size};
+use super::error::{PlanError, invalid};
+use super::model::{Plan, Size, Zone};
 use super::report::Warnings;
 use context::Context;
 use object::ObjectSeed;
@@ -58,22 +58,16 @@ pub(super) fn check_format(text: &str) -> Result<(), PlanError> {
 pub(super) fn not_text(cause: NotText) -> PlanError {
     match cause {
         NotText::Binary { format } => wrong_format(format),
-        NotText::ZeroByte { .. } | NotText::Malformed { .. } => {
-            PlanError::Invalid { place: "plan".into(), what: cause.to_string().into() }
-        }
+        NotText::ZeroByte { .. } | NotText::Malformed { .. } => invalid("plan", cause.to_string()),
     }
 }
 
 fn wrong_format(format: &str) -> PlanError {
-    PlanError::Invalid {
-        place: "plan".into(),
-        what: format!(
-            "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
-             converted from a sketch in TOML or a seat list with the columns section, row and seat: \
-             see docs/reference/seating-plans.md"
-        )
-        .into(),
-    }
+    let reason = format!(
+        "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is converted from a \
+         sketch in TOML or a seat list with the columns section, row and seat: see docs/reference/seating-plans.md"
+    );
+    invalid("plan", reason)
 }
 
 /// Replaces the parser's message if the file is empty or is markup.
@@ -107,13 +101,9 @@ fn parse_json(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), PlanErro
 fn extent(plan: &Plan) -> Size {
     const MARGIN: f64 = 20.0;
     let mut size = Size::default();
-    for zone in &plan.zones {
-        let seats = zone.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.position.plus(seat.position)));
-        for point in seats.chain(zone.areas.iter().flat_map(|area| area.outline())) {
-            let point = zone.position.plus(point);
-            size.width = (point.x + MARGIN).clamp(size.width, object::COORDINATE_MAX);
-            size.height = (point.y + MARGIN).clamp(size.height, object::COORDINATE_MAX);
-        }
+    for point in plan.zones.iter().flat_map(Zone::points) {
+        size.width = (point.x + MARGIN).clamp(size.width, object::COORDINATE_MAX);
+        size.height = (point.y + MARGIN).clamp(size.height, object::COORDINATE_MAX);
     }
     size
 }
@@ -124,10 +114,7 @@ fn to_plan_error(error: serde_json::Error, cx: &Context) -> PlanError {
     }
     let (line, column) = (error.line(), error.column());
     let text = error.to_string();
-    let mut message = match text.strip_suffix(&format!(" at line {line} column {column}")) {
-        Some(message) => message.to_owned(),
-        None => text,
-    };
+    let mut message = text.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&text).to_owned();
     if let Some((end, _)) = message.char_indices().nth(MESSAGE_CHARS_MAX) {
         message.truncate(end);
         message.push('…');

@@ -1,4 +1,4 @@
-//! Merges a wanted plan into the plan that an event already sells.
+//! Revises the seating plan of an event that is already on sale, by merging a new (*wanted*) plan into the current one.
 //!
 //! The indices of sections, seats and categories only grow, so a partner with an old seat map cannot buy the wrong
 //! seat. A new seat is appended to its section, in a further row. A seat or section that the wanted plan lacks is
@@ -11,11 +11,12 @@ mod matching;
 use std::collections::HashSet;
 
 use onsale_core::ids::SeatRef;
-use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::venue::{SectionPlan, Venue};
 use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 pub use self::changes::{SectionChange, capacity};
 pub use self::compaction::{compact, compact_indices};
+use crate::error::invalid;
 use crate::{Imported, PlanError, export};
 
 /// The plan that an event should have.
@@ -69,25 +70,23 @@ pub fn merge(current: &SeatMap, venue: &Venue, wanted: Wanted, hints: &Hints) ->
         Wanted::AnotherHall(plan) => combine(current, *plan, &[], hints, &mut focals),
     };
     if map.sections.len().max(map.categories.len()) > usize::from(u16::MAX) {
-        return Err(PlanError::Invalid {
-            place: "plan".into(),
-            what: "an event can have at most 65,535 sections and categories, including retired ones".into(),
-        });
+        let reason = "an event can have at most 65,535 sections and categories, including retired ones";
+        return Err(invalid("plan", reason));
     }
     map.sections.iter_mut().for_each(detach_retired);
-    let counts = Vec::from_iter(current.sections.iter().map(|it| seats(it).count()));
+    let counts = Vec::from_iter(current.sections.iter().map(|section| seats(section).count()));
     make_ids_unique(&mut map, current, &counts);
     map.version = current.version;
-    let (blocked, existing): (Vec<SeatRef>, _) = marked.into_iter().partition(|it| {
-        let count = counts.get(usize::from(it.section));
-        count.is_none_or(|count| it.seat as usize >= *count)
+    let (blocked, blocked_existing): (Vec<SeatRef>, _) = marked.into_iter().partition(|place| {
+        let count = counts.get(usize::from(place.section));
+        count.is_none_or(|count| place.seat as usize >= *count)
     });
     Ok(Merged {
         venue: to_venue(&map, &focals),
         changes: changes::between(current, &map),
         seat_map: map,
         blocked,
-        blocked_existing: existing,
+        blocked_existing,
     })
 }
 
@@ -101,12 +100,12 @@ fn combine(
 ) -> (SeatMap, Vec<SeatRef>) {
     let mut map = plan.seat_map;
     let sections = std::mem::replace(&mut map.sections, current.sections.clone());
+    // The merged index of each wanted category.
     let mut categories = Vec::new();
     for category in std::mem::replace(&mut map.categories, current.categories.clone()) {
-        let known = &current.categories;
-        let exact = known.iter().position(|it| it.name == category.name);
+        let exact = current.categories.iter().position(|old| old.name == category.name);
         let name = fold(&category.name);
-        let index = exact.or_else(|| known.iter().position(|it| fold(&it.name) == name));
+        let index = exact.or_else(|| current.categories.iter().position(|old| fold(&old.name) == name));
         categories.push(index.unwrap_or(map.categories.len()) as u32);
         match index {
             Some(index) => map.categories[index] = category,
@@ -117,6 +116,7 @@ fn combine(
     for (index, section) in (0..=u16::MAX).zip(&mut map.sections) {
         section.retired |= !kept.contains(&index);
     }
+    // For each wanted section, its merged index and those of its seats. Replacing a section undoes its retirement.
     let mut places = Vec::new();
     for (at, (mut section, geometry)) in sections.into_iter().zip(&plan.venue.sections).enumerate() {
         if section.rows.is_empty() {
@@ -134,9 +134,9 @@ fn combine(
             focals.push(focal(geometry));
         }
     }
-    let blocked = plan.blocked.iter().map(|it| {
-        let (section, indices) = &places[usize::from(it.section)];
-        SeatRef { section: *section as u16, seat: indices[it.seat as usize] as u32 }
+    let blocked = plan.blocked.iter().map(|place| {
+        let (section, indices) = &places[usize::from(place.section)];
+        SeatRef { section: *section as u16, seat: indices[place.seat as usize] as u32 }
     });
     (map, blocked.collect())
 }
@@ -144,21 +144,22 @@ fn combine(
 /// Returns a section's rows after the revision, and the index in them of each wanted seat.
 fn merge_rows(current: &Section, wanted: &Section, hints: &Hints) -> (Vec<Row>, Vec<usize>) {
     let targets = matching::pair_seats(current, wanted, hints.trusts_ids);
-    let new = Vec::from_iter(seats(wanted));
+    let (labels, new): (Vec<&str>, Vec<&Seat>) = seats(wanted).unzip();
     let mut indices = vec![None; new.len()];
     let (mut rows, mut index) = (Vec::<Row>::new(), 0);
+    // Each current seat keeps its index, and is either updated or retired.
     for row in &current.rows {
-        let own = &targets[index..index + row.seats.len()];
-        let mut label = own.iter().flatten().next().map_or(&*row.label, |at| new[*at].0);
-        for (place, (old, target)) in row.seats.iter().zip(own).enumerate() {
+        let row_targets = &targets[index..index + row.seats.len()];
+        let mut label = row_targets.iter().flatten().next().map_or(&*row.label, |at| labels[*at]);
+        for (place, (old, target)) in row.seats.iter().zip(row_targets).enumerate() {
             let mut seat = old.clone();
             if let Some(at) = *target {
                 indices[at] = Some(index);
-                label = new[at].0;
+                label = labels[at];
                 // The next index is adjacent only if it is still a neighbour, on either side.
-                let next = own.get(place + 1).copied().flatten();
-                let is_adjacent = |next: usize| next.abs_diff(at) == 1 && !new[next.min(at)].1.aisle_after;
-                seat = Seat { guid: seat.guid, aisle_after: !next.is_some_and(is_adjacent), ..new[at].1.clone() };
+                let next = row_targets.get(place + 1).copied().flatten();
+                let is_adjacent = |next: usize| next.abs_diff(at) == 1 && !new[next.min(at)].aisle_after;
+                seat = Seat { guid: seat.guid, aisle_after: !next.is_some_and(is_adjacent), ..new[at].clone() };
             } else {
                 seat.retired = true;
             }
@@ -166,13 +167,15 @@ fn merge_rows(current: &Section, wanted: &Section, hints: &Hints) -> (Vec<Row>, 
             index += 1;
         }
     }
+    // Append the wanted seats that matched none, in further rows.
     let mut at = 0;
     for row in &wanted.rows {
         let first = index;
         for seat in &row.seats {
             if indices[at].is_none() {
                 let mut seat = seat.clone();
-                seat.aisle_after |= indices.get(at + 1) != Some(&None);
+                let is_next_new = indices.get(at + 1) == Some(&None);
+                seat.aisle_after |= !is_next_new;
                 push(&mut rows, &row.label, seat, index == first);
                 indices[at] = Some(index);
                 index += 1;
@@ -208,8 +211,7 @@ fn detach_retired(section: &mut Section) {
 
 /// Changes the IDs of new seats that other seats have or had. `counts` are the sizes of the current sections.
 fn make_ids_unique(map: &mut SeatMap, current: &SeatMap, counts: &[usize]) {
-    let all = current.sections.iter().flat_map(seats);
-    let old = HashSet::<&str>::from_iter(all.map(|(_, seat)| &*seat.guid));
+    let old = HashSet::<&str>::from_iter(current.sections.iter().flat_map(seats).map(|(_, seat)| &*seat.guid));
     let mut new = HashSet::new();
     for (index, section) in map.sections.iter_mut().enumerate() {
         let count = counts.get(index).copied().unwrap_or(0);
@@ -228,20 +230,9 @@ fn focal(section: &SectionPlan) -> Option<Focal> {
     }
 }
 
-fn tenths(value: f64) -> i32 {
-    (value * 10.0).round() as i32
-}
-
 fn to_venue(map: &SeatMap, focals: &[Option<Focal>]) -> Venue {
-    let mut live = focals.iter().zip(&map.sections).filter(|(_, it)| !it.retired);
+    let mut live = focals.iter().zip(&map.sections).filter(|(_, section)| !section.retired);
     let first = live.find_map(|(focal, _)| *focal).unwrap_or_default();
-    let seat = |seat: &Seat| SeatPlan {
-        x: tenths(seat.x),
-        y: tenths(seat.y),
-        category: seat.category as u16,
-        attributes: export::attributes(seat),
-        aisle_after: seat.aisle_after,
-    };
     let sections = map.sections.iter().enumerate().map(|(index, section)| {
         if section.rows.is_empty() {
             return SectionPlan::General { capacity: section.capacity, category: section.category as u16 };
@@ -249,16 +240,15 @@ fn to_venue(map: &SeatMap, focals: &[Option<Focal>]) -> Venue {
         // An export takes its stage from the first seated section, even a retired one.
         let own = focals.get(index).copied().flatten().filter(|_| !section.retired);
         let (focal_x, focal_y) = own.unwrap_or(first);
-        let rows = section.rows.iter().map(|row| RowPlan { seats: row.seats.iter().map(seat).collect() });
-        SectionPlan::Seated { focal_x, focal_y, rows: rows.collect() }
+        SectionPlan::Seated { focal_x, focal_y, rows: export::row_plans(&section.rows) }
     });
     Venue { sections: sections.collect() }
 }
 
 /// Returns the retired seats in index order.
 pub fn retired(map: &SeatMap) -> impl Iterator<Item = SeatRef> {
-    (0..=u16::MAX).zip(&map.sections).flat_map(|(section, it)| {
-        let retired = (0..).zip(seats(it)).filter(|(_, (_, seat))| seat.retired);
+    (0..=u16::MAX).zip(&map.sections).flat_map(|(section, contents)| {
+        let retired = (0..).zip(seats(contents)).filter(|(_, (_, seat))| seat.retired);
         retired.map(move |(seat, _)| SeatRef { section, seat })
     })
 }
@@ -271,10 +261,10 @@ pub fn is_live(section: &Section) -> bool {
 /// Returns the names by which price lists and policies refer to sections. A retired section gives up its name to a
 /// later one.
 pub fn section_names(map: &SeatMap) -> Vec<String> {
-    let mut names = Vec::from_iter(map.sections.iter().map(|it| it.name.clone()));
-    if map.sections.iter().any(|it| it.retired) {
-        let live = map.sections.iter().filter(|it| !it.retired);
-        let mut taken = HashSet::<String>::from_iter(live.map(|it| fold(&it.name)));
+    let mut names = Vec::from_iter(map.sections.iter().map(|section| section.name.clone()));
+    if map.sections.iter().any(|section| section.retired) {
+        let live = map.sections.iter().filter(|section| !section.retired);
+        let mut taken = HashSet::<String>::from_iter(live.map(|section| fold(&section.name)));
         for (index, section) in map.sections.iter().enumerate().rev() {
             if section.retired && !taken.insert(fold(&section.name)) {
                 names[index] = format!("{} (retired {index})", section.name);

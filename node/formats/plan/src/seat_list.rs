@@ -53,7 +53,7 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
     let list_error = |message: Message| vec![error(0, (SEAT, message))];
     let (mut list, mut errors, options) = (Builder::default(), Vec::new(), Options::default());
     for line in lines {
-        errors.extend(list.add(line).err().map(|it| error(line.number, it)));
+        errors.extend(list.add(line).err().map(|cause| error(line.number, cause)));
         if list.seat_count > options.seats_max as usize || list.zones.len() > SECTIONS_MAX {
             return Err(list_error(message!("plan.limit", SECTIONS_MAX, options.seats_max)));
         }
@@ -78,8 +78,8 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         positions::generate(&mut plan);
     }
     let normalised = normalise(&plan.to_json(), &options);
-    // Nobody has said yet what a category such as `Rollstuhl` is.
-    Ok(Plan { wheelchair_marks: None, ..normalised.map_err(|it| list_error(it.into()))?.plan })
+    // Leave `wheelchair_marks` unset, because the user has not yet said what a category such as `Rollstuhl` means.
+    Ok(Plan { wheelchair_marks: None, ..normalised.map_err(|cause| list_error(cause.into()))?.plan })
 }
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.

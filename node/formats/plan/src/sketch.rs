@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer};
 use self::rows::{Band, List, Numbering};
 use super::auditorium::{self, AISLE, MARGIN, ROW_PITCH, SEAT_PITCH, STANDING_SIZE};
 use super::bands::PriceBands;
+use super::error::invalid;
 use super::model::{Plan, Point, Size, Zone};
 use super::parse::{TEXT_CHARS_MAX, check_format, not_text};
 use super::{Options, PlanError, seat_list, toml_error};
@@ -87,19 +88,14 @@ pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
     if !is_sketch(&text) {
         return check_format(&text).map_or_else(seat_list_or, |()| Ok(text.into_owned().into_bytes()));
     }
-    let plan = draw(&text, Options::default().seats_max);
-    plan.map(|plan| plan.to_json()).map_err(|what| PlanError::Invalid { place: "sketch".into(), what: what.into() })
+    let plan = draw(&text, Options::default().seats_max).map_err(|reason| invalid("sketch", reason))?;
+    Ok(plan.to_json())
 }
 
 fn is_sketch(text: &str) -> bool {
     let is_json = text.trim_ascii_start().starts_with('{');
     let mut lines = text.split(['\n', '\r']);
     !is_json && lines.any(|line| line.trim_ascii_start().starts_with("[[section"))
-}
-
-/// Returns the name of a coach's section between two stops.
-fn leg_name(coach: &str, from: &str, to: &str) -> String {
-    format!("{coach} ({from} – {to})")
 }
 
 fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
@@ -168,7 +164,7 @@ fn draw(text: &str, seats_max: u32) -> Result<Plan, String> {
 impl Sketch {
     /// Returns the stage's label. By default, trains, time slots and mostly standing venues have no stage.
     fn stage(&self) -> Result<Option<&str>, &'static str> {
-        let seated = self.section.iter().filter(|it| it.rows.is_some()).count();
+        let seated = self.section.iter().filter(|section| section.rows.is_some()).count();
         let is_repeated = !self.stops.is_empty() || self.section.iter().any(|section| !section.days.is_empty());
         match &self.stage {
             None => Ok((!is_repeated && seated * 2 >= self.section.len()).then_some("Stage")),
@@ -184,8 +180,7 @@ impl Sketch {
             return Err(format!("stops: a sketch can have at most {SECTIONS_MAX} sections"));
         }
         let names = self.section.iter().flat_map(|section| {
-            let bands = section.bands.iter().map(|band| &band.category);
-            bands.chain(&section.category).chain([&section.name])
+            section.bands.iter().map(|band| &band.category).chain(&section.category).chain([&section.name])
         });
         let mut names = names.chain(&self.stops).chain([&self.name]);
         match names.find(|name| name.chars().count() > TEXT_CHARS_MAX) {
@@ -229,7 +224,7 @@ impl Section {
             if !self.days.is_empty() {
                 return Err("a sketch with `stops` cannot have time slots".into());
             }
-            let legs = stops.windows(2).map(|leg| leg_name(name, leg[0].trim(), leg[1].trim()));
+            let legs = stops.windows(2).map(|leg| format!("{name} ({} – {})", leg[0].trim(), leg[1].trim()));
             return Ok((legs.collect(), stops.len() - 1));
         }
         if self.days.is_empty() {
@@ -256,8 +251,7 @@ fn numbers(value: &toml::Value, separators: &[char]) -> (String, Vec<u32>) {
         toml::Value::Datetime(datetime) => datetime.to_string(),
         other => other.to_string(),
     };
-    let numbers = text.split(separators).map(|part| part.parse().ok());
-    let numbers = numbers.collect::<Option<_>>().unwrap_or_default();
+    let numbers = text.split(separators).map(|part| part.parse().ok()).collect::<Option<_>>().unwrap_or_default();
     (text, numbers)
 }
 

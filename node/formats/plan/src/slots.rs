@@ -32,8 +32,9 @@ pub fn products(map: &SeatMap) -> Vec<TimedProduct> {
         name: name.to_owned(),
         first: sections[0].0,
         slots: sections.len() as u32,
-        category: sections.iter().map(|(_, it)| it.category).min().unwrap_or(0),
-        capacity: most_frequent(sections.iter().rev().take(RECENT_SLOTS).map(|(_, it)| it.capacity)).unwrap_or(0),
+        category: sections.iter().map(|(_, section)| section.category).min().unwrap_or(0),
+        capacity: most_frequent(sections.iter().rev().take(RECENT_SLOTS).map(|(_, section)| section.capacity))
+            .unwrap_or(0),
     });
     products.collect()
 }
@@ -70,7 +71,7 @@ pub fn starts(map: &SeatMap) -> Vec<Option<SlotStart>> {
 
 /// Fills in the slots of a plan file or an old layout, which have them only in their names.
 pub(crate) fn convert_names(sections: &mut [Section]) {
-    for section in sections.iter_mut().filter(|it| it.slot.is_none()) {
+    for section in sections.iter_mut().filter(|section| section.slot.is_none()) {
         section.slot = SlotStart::from_name(&section.name)
             .map(|slot| TimeSlot { local_start_ms: to_local_ms(slot.start), product: slot.product });
     }

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::convention;
-use super::error::PlanError;
+use super::error::{PlanError, invalid};
 use super::model::{Area, Plan, Point, Zone};
 
 /// The user's choice of stage.
@@ -34,85 +34,26 @@ pub struct Stage {
 /// omitted: `oder` is a stage in Slovenian but "or" in German, and a German `Ring` is a tier.
 const WORDS: &[&str] = &[
     // English
-    "stage",
-    "pitch",
-    "field",
-    "court",
-    "rink",
-    "screen",
-    "podium",
+    "stage pitch field court rink screen podium",
     // German
-    "bühne",
-    "buhne",
-    "buehne",
-    "spielfeld",
-    "leinwand",
-    "manege",
+    "bühne buhne buehne spielfeld leinwand manege",
     // French, Spanish, Catalan, Portuguese
-    "scène",
-    "scene",
-    "terrain",
-    "écran",
-    "ecran",
-    "escenario",
-    "escenari",
-    "cancha",
-    "pantalla",
-    "palco",
+    "scène scene terrain écran ecran escenario escenari cancha pantalla palco",
     // Italian, Romanian
-    "palcoscenico",
-    "schermo",
-    "campo",
-    "scenă",
+    "palcoscenico schermo campo scenă",
     // Dutch, Swedish, Danish, Norwegian, Finnish
-    "toneel",
-    "speelveld",
-    "scen",
-    "lava",
-    "näyttämö",
-    "nayttamo",
+    "toneel speelveld scen lava näyttämö nayttamo",
     // Polish, Czech, Slovak, Hungarian, Croatian, Turkish
-    "scena",
-    "boisko",
-    "jeviště",
-    "jeviste",
-    "javisko",
-    "pódium",
-    "színpad",
-    "szinpad",
-    "pozornica",
-    "sahne",
+    "scena boisko jeviště jeviste javisko pódium színpad szinpad pozornica sahne",
     // Greek, Russian, Ukrainian, Bulgarian, Hebrew, Arabic
-    "σκηνή",
-    "σκηνη",
-    "сцена",
-    "экран",
-    "поле",
-    "במה",
-    "מסך",
-    "مسرح",
-    "المسرح",
-    "خشبة",
+    "σκηνή σκηνη сцена экран поле במה מסך مسرح المسرح خشبة",
     // Japanese, Chinese, Korean
-    "ステージ",
-    "舞台",
-    "舞臺",
-    "무대",
-    "スクリーン",
+    "ステージ 舞台 舞臺 무대 スクリーン",
 ];
 /// Suffixes of compound words that mean a stage, such as `Hauptbühne`.
 const SUFFIXES: &[&str] = &["bühne", "buhne", "buehne", "stage", "ステージ", "舞台"];
 /// Words with such a suffix that do not mean the stage.
-const BACKSTAGE: &[&str] = &[
-    "backstage",
-    "offstage",
-    "hinterbühne",
-    "hinterbuhne",
-    "hinterbuehne",
-    "seitenbühne",
-    "seitenbuhne",
-    "seitenbuehne",
-];
+const BACKSTAGE: &str = "backstage offstage hinterbühne hinterbuhne hinterbuehne seitenbühne seitenbuhne seitenbuehne";
 /// The maximum number of labels that an error suggests.
 const SUGGESTIONS_MAX: usize = 10;
 const LABEL_CHARS_MAX: usize = 100;
@@ -125,14 +66,13 @@ impl From<&str> for StageChoice {
         } else {
             text.split(',').map(str::to_owned).collect()
         };
-        let number = |part: &String| part.trim().parse::<f64>().ok().filter(|it| it.is_finite());
-        match parts.as_slice() {
-            [x, y] => match (number(x), number(y)) {
-                (Some(x), Some(y)) => StageChoice::At(Point { x, y }),
-                _ => StageChoice::Called(text.to_owned()),
-            },
-            _ => StageChoice::Called(text.to_owned()),
+        let number = |part: &String| part.trim().parse::<f64>().ok().filter(|value| value.is_finite());
+        if let [x, y] = parts.as_slice()
+            && let (Some(x), Some(y)) = (number(x), number(y))
+        {
+            return StageChoice::At(Point { x, y });
         }
+        StageChoice::Called(text.to_owned())
     }
 }
 
@@ -142,16 +82,11 @@ impl fmt::Display for Stage {
         match &self.label {
             Some(label) => write!(f, "{label:?} at {x:.0}, {y:.0}"),
             None if self.is_chosen => write!(f, "the point {x}, {y}"),
-            None => write!(
-                f,
-                "the middle of the plan, because no stage was found; set `stage` to choose \
-                 one"
-            ),
+            None => f.write_str("the middle of the plan, because no stage was found; set `stage` to choose one"),
         }
     }
 }
 
-/// Returns the user's choice if there is one, and otherwise detects the stage.
 pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, PlanError> {
     match choice {
         Some(StageChoice::At(point)) => Ok(Stage { label: None, is_chosen: true, x: point.x, y: point.y }),
@@ -163,15 +98,14 @@ pub(super) fn find(plan: &Plan, choice: Option<&StageChoice>) -> Result<Stage, P
 fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
     let wanted = fold(name);
     let stage = |label: &str, point: Point| Stage { is_chosen: true, ..stage_at(label, point) };
-    let mut areas = areas(plan);
-    if let Some((zone, area)) = areas.find(|(_, area)| fold(text_of(area)) == wanted) {
+    if let Some((zone, area)) = areas(plan).find(|(_, area)| fold(text_of(area)) == wanted) {
         return Ok(stage(text_of(area), centre_of(zone, area)));
     }
     let zone = plan.zones.iter().find(|zone| fold(&zone.name) == wanted);
     if let Some((zone, middle)) = zone.and_then(|zone| Some((zone, middle_of(zone)?))) {
         return Ok(stage(&zone.name, middle));
     }
-    let mut labels: Vec<String> = self::areas(plan)
+    let mut labels: Vec<String> = areas(plan)
         .map(|(_, area)| text_of(area))
         .chain(plan.zones.iter().map(|zone| zone.name.as_str()))
         .filter(|label| !label.trim().is_empty())
@@ -181,10 +115,7 @@ fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
     let is_truncated = labels.len() > SUGGESTIONS_MAX;
     let more = if is_truncated { ", …" } else { "" };
     labels.truncate(SUGGESTIONS_MAX);
-    Err(PlanError::Invalid {
-        place: "stage".into(),
-        what: format!("nothing in the plan is called {name:?}; it has {}{more}", labels.join(", ")).into(),
-    })
+    Err(invalid("stage", format!("nothing in the plan is called {name:?}; it has {}{more}", labels.join(", "))))
 }
 
 /// Returns the stage that a seat map shows, or `None` if its position is only assumed.
@@ -240,9 +171,10 @@ fn rank(text: &str) -> Option<u8> {
     // Join letter-spaced text such as "S T A G E".
     let spaced = words.len() > 1 && words.iter().all(|word| word.chars().count() == 1);
     let words = if spaced { vec![words.concat()] } else { words.into_iter().map(str::to_owned).collect() };
-    let is_stage_word = |word: &String| WORDS.contains(&word.as_str());
-    let has_suffix =
-        |word: &String| SUFFIXES.iter().any(|end| word.ends_with(end)) && !BACKSTAGE.contains(&word.as_str());
+    let is_stage_word = |word: &String| WORDS.iter().flat_map(|group| group.split(' ')).any(|known| known == word);
+    let has_suffix = |word: &String| {
+        SUFFIXES.iter().any(|end| word.ends_with(end)) && !BACKSTAGE.split(' ').any(|known| known == word)
+    };
     match words.as_slice() {
         [word] if is_stage_word(word) => Some(0),
         words if words.iter().any(is_stage_word) => Some(1),
@@ -255,8 +187,7 @@ fn rank(text: &str) -> Option<u8> {
 fn fold(text: &str) -> String {
     let is_mark = |c: char| ('\u{300}'..='\u{36f}').contains(&c);
     let text = text.to_lowercase().replace(is_mark, "");
-    let words = text.split(|c: char| !c.is_alphanumeric());
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    let words: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
     words.join(" ")
 }
 
@@ -281,7 +212,6 @@ pub(super) fn centre_of(zone: &Zone, area: &Area) -> Point {
     zone.position.plus(area.centre())
 }
 
-/// Returns the middle of a zone's areas, or of its seats if it has no areas.
 fn middle_of(zone: &Zone) -> Option<Point> {
     let areas = zone.areas.iter().map(|area| centre_of(zone, area));
     let seats = zone.rows.iter().flat_map(|row| {

@@ -2,7 +2,6 @@
 //! numbers from the even ones. Lengths are in decimetres.
 
 use std::f64::consts::PI;
-use std::sync::Arc;
 
 use onsale_core::venue::Attributes;
 
@@ -125,13 +124,11 @@ fn boxes(zone: &str, x: f64) -> Vec<Row> {
 }
 
 fn seat(guid: String, number: u32, at: Point, price: usize, attributes: Attributes) -> Seat {
-    let category: Arc<str> = convention::format_category(PRICES[price].0, attributes).into();
-    let round = |value: f64| (value * 10.0).round() / 10.0;
     Seat {
         seat_guid: guid,
         seat_number: number.to_string(),
-        position: Point::new(round(at.x), round(at.y)),
-        category,
+        position: at.round_to_tenths(),
+        category: convention::format_category(PRICES[price].0, attributes).into(),
         ..Seat::default()
     }
 }

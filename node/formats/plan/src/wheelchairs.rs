@@ -1,5 +1,5 @@
-//! Other tools' marks of wheelchair places: a category such as `Rollstuhl`, or an unknown field such as
-//! `"accessible": true`. They are guesses from words, so a person says what they mean.
+//! Handles the ways in which other tools mark wheelchair places: a category such as `Rollstuhl`, or an unknown field
+//! such as `"accessible": true`. These are only guessed from words, so the user chooses what they mean.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -51,32 +51,33 @@ fn is_mark(category: &str) -> bool {
 }
 
 fn used_categories(plan: &Plan) -> BTreeSet<&Arc<str>> {
-    plan.zones.iter().flat_map(|zone| &zone.rows).flat_map(|row| &row.seats).map(|seat| &seat.category).collect()
+    plan.seats().map(|seat| &seat.category).collect()
 }
 
-/// Returns the choice that a plan needs to import again with the attributes that it has.
-pub(crate) fn settled(plan: &Plan) -> Option<WheelchairMarks> {
-    used_categories(plan).into_iter().any(|it| is_mark(it)).then_some(WheelchairMarks::Ordinary)
+/// Returns the choice to write into a plan, so that importing it again changes no seat's attributes.
+pub(crate) fn choice_to_record(plan: &Plan) -> Option<WheelchairMarks> {
+    used_categories(plan).into_iter().any(|name| is_mark(name)).then_some(WheelchairMarks::Ordinary)
 }
 
 /// Gives the marked seats their attribute if that was chosen. Without a choice, refuses the plan or warns.
 pub(crate) fn resolve(plan: &mut Plan, warnings: &mut Warnings, options: &Options) -> Result<(), PlanError> {
     let choice = options.wheelchair_marks.or(plan.wheelchair_marks);
     let marked = std::mem::take(&mut warnings.marked);
-    let named = BTreeSet::from_iter(used_categories(plan).into_iter().filter(|it| is_mark(it)).cloned());
+    // A seat is marked by its category's name, or by a field of its category, zone, row or its own.
+    let named = BTreeSet::from_iter(used_categories(plan).into_iter().filter(|name| is_mark(name)).cloned());
     let declared = plan.categories.iter().enumerate().filter(|(at, _)| marked.contains(&Marked::Category(*at)));
     let declared = BTreeSet::from_iter(declared.map(|(_, category)| category.name.as_str()));
     let (mut count, mut first, mut renamed) = (0_u32, None, BTreeMap::<Arc<str>, Arc<str>>::new());
     for (z, zone) in plan.zones.iter_mut().enumerate() {
         for (r, row) in zone.rows.iter_mut().enumerate() {
             for (s, seat) in row.seats.iter_mut().enumerate() {
-                let has_field = declared.contains(&*seat.category)
-                    || [Marked::Zone(z), Marked::Row(z, r), Marked::Seat(z, r, s)].iter().any(|it| marked.contains(it));
+                let owners = [Marked::Zone(z), Marked::Row(z, r), Marked::Seat(z, r, s)];
+                let has_field = declared.contains(&*seat.category) || owners.iter().any(|owner| marked.contains(owner));
                 if !(named.contains(&seat.category) || has_field && !has_attribute(&seat.category)) {
                     continue;
                 }
                 count += 1;
-                first.get_or_insert_with(|| format!("zones[{z}].rows[{r}].seats[{s}]"));
+                first.get_or_insert_with(|| crate::identity::seat_path(z, r, s));
                 if choice == Some(WheelchairMarks::Wheelchair) {
                     let name = renamed.entry(Arc::clone(&seat.category)).or_insert_with_key(|name| {
                         let is_companion = convention::mentions_companion(name);

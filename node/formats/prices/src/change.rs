@@ -31,8 +31,7 @@ impl PriceList {
         let prices = table.get_ref().iter().find(|(key, _)| is_prices(key.get_ref()));
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
         let prices = prices.ok_or_else(|| ChangeError("the price list has no [prices] table".into()))?;
-        let rows = prices.iter().map(|(name, row)| (name.get_ref().trim(), row));
-        let rows: BTreeMap<&str, _> = rows.collect();
+        let rows: BTreeMap<&str, _> = prices.iter().map(|(name, row)| (name.get_ref().trim(), row)).collect();
         let categories = onsale_units::text::Names::new(&self.categories);
         let mut edits: Vec<(Range<usize>, String)> = Vec::new();
         for change in changes {
@@ -48,9 +47,7 @@ impl PriceList {
                     let price = currency.format_amount(price);
                     return Err(ChangeError(format!("the price of {category} has changed: it now costs {price}")));
                 }
-                None => {
-                    return Err(ChangeError(format!("{category} has no price in the price list")));
-                }
+                None => return Err(ChangeError(format!("{category} has no price in the price list"))),
             }
             let row = index.and_then(|index| rows.get(self.categories[usize::from(index)].as_str()));
             let Some(row) = row else { continue };

@@ -1,4 +1,4 @@
-//! The promo codes that a price list spells out: those that it gives away, and those that a copy leaves out.
+//! Finds promo codes that a price list would reveal to partners, and removes codes from a copy of a list.
 
 use onsale_core::price::List;
 use onsale_core::promo_codes::{Target, TargetKind};
@@ -21,10 +21,7 @@ pub fn without_codes(source: &str, targets: &[Target]) -> String {
     let (mut file, mut reader) = (Fields::root(&table), Reader::stored(source, |_| None));
     let mut spans = Vec::new();
     for (name, kind) in [("type", TargetKind::TicketType), ("rule", TargetKind::Rule)] {
-        for row in file.get(name).map(|rows| reader.list(rows)).unwrap_or_default() {
-            let Some(mut row) = reader.table(row) else {
-                continue;
-            };
+        for mut row in reader.tables(file.get(name)) {
             let id = row.get("id").and_then(|id| reader.id(id)).unwrap_or_default().to_lowercase();
             if targets.iter().any(|it| it.kind == kind && it.id.to_lowercase() == id) {
                 spans.extend(row.get("codes").map(|codes| codes.span()));

@@ -1,7 +1,7 @@
-//! Finds conditions that are empty, such as `codes = []` or `slot = {}`. They match nobody, whereas an omitted key matches all.
+//! Finds empty conditions, such as `codes = []` or `slot = {}`. They match nobody, whereas an omitted key matches all.
 //!
-//! A sale cannot tell the two apart, so the parser states the consequence instead: a rule has no budget, a ticket type
-//! has no price, a fee is left out, and whatever has no codes awaits generated or imported ones.
+//! A sale cannot tell the two apart, so the parser stores the effect instead: a rule gets a budget of 0, a ticket type
+//! no price, and a fee is left out. With `codes = []`, only generated or imported codes are accepted.
 
 use toml::de::DeTable;
 
@@ -52,10 +52,7 @@ fn check(source: &str, conditions: &[(&'static str, &[&'static str])]) -> Result
     let mut file = Fields::root(&table);
     let (mut ignored, mut reader) = (Reader::stored(source, |_| None), Reader::stored(source, |_| None));
     for (name, keys) in conditions {
-        for row in file.get(name).map(|rows| ignored.list(rows)).unwrap_or_default() {
-            let Some(mut row) = ignored.table(row) else {
-                continue;
-            };
+        for mut row in ignored.tables(file.get(name)) {
             for key in *keys {
                 if let Some(value) = row.get(key).filter(|it| is_empty(it)) {
                     let message = format!("`{name}.{key}` is empty: add an entry, or remove the key to allow all");

@@ -31,13 +31,12 @@ pub fn read(value: &Value<'_>, scope: &Scope<'_>, tax_ppm: u32, reader: &mut Rea
         channels: rule::channels(fields.get("channels"), reader),
         types: rule::types(fields.get("types"), scope, reader),
         on_free_tickets: false,
-        by_post: fields.get("by_post").and_then(|value| reader.flag(value)).unwrap_or(false),
+        by_post: reader.flag(fields.get("by_post")).unwrap_or(false),
     };
     if let Some(value) = fields.get("on_free_tickets") {
-        fee.on_free_tickets = reader.flag(value).unwrap_or(false);
+        fee.on_free_tickets = reader.flag(Some(value)).unwrap_or(false);
         if fee.on_free_tickets && share_ppm.is_some() {
-            let message = "a percentage of a free ticket is zero: use a fixed amount, or remove this key";
-            reader.error(value.span(), message);
+            reader.error(value.span(), "a percentage of a free ticket is zero: use a fixed amount, or remove this key");
         }
     }
     let is_charged = !has_empty_value(&mut fields, &["channels", "types"]);

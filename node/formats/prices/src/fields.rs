@@ -140,8 +140,7 @@ impl<'t> Reader<'t> {
             DeValue::Float(number) => Some(number.as_str().to_owned()),
             DeValue::Datetime(datetime) => Some(datetime.to_string()),
             other => {
-                let message = format!("expected a string or a number, found {}", other.type_str());
-                self.error(value.span(), message);
+                self.error(value.span(), format!("expected a string or a number, found {}", other.type_str()));
                 None
             }
         }
@@ -158,8 +157,7 @@ impl<'t> Reader<'t> {
         if name.contains(|letter: char| onsale_units::text::is_forbidden(letter) && !letter.is_control())
             && !self.is_stored
         {
-            let message = format!("{name:?} contains a right-to-left override: remove it");
-            self.error(span, message);
+            self.error(span, format!("{name:?} contains a right-to-left override: remove it"));
         }
     }
 
@@ -195,9 +193,10 @@ impl<'t> Reader<'t> {
         self.check(value, count.ok_or_else(error))
     }
 
-    pub fn flag(&mut self, value: &Value<'_>) -> Option<bool> {
-        let result = value.get_ref().as_bool();
-        self.check(value, result.ok_or("must be true or false"))
+    /// Reads an optional boolean.
+    pub fn flag(&mut self, value: Option<&Value<'_>>) -> Option<bool> {
+        let value = value?;
+        self.check(value, value.get_ref().as_bool().ok_or("must be true or false"))
     }
 
     /// Reads a timestamp as Unix milliseconds. It needs a UTC offset, because a local time would be ambiguous.
@@ -223,8 +222,7 @@ impl<'t> Reader<'t> {
         if let Some((value, until_ms)) = until.zip(until_ms)
             && until_ms <= from_ms
         {
-            let message = "`until` must be after `from`, or the period never applies";
-            self.warn(value.span(), message);
+            self.warn(value.span(), "`until` must be after `from`, or the period never applies");
         }
         (from_ms, until_ms.unwrap_or(0))
     }
@@ -246,6 +244,12 @@ impl<'t> Reader<'t> {
         }
     }
 
+    /// Returns the tables of an array of tables, which may be missing.
+    pub fn tables<'a, 'i>(&mut self, value: Option<&'a Value<'i>>) -> Vec<Fields<'a, 'i>> {
+        let values = value.map(|value| self.list(value)).unwrap_or_default();
+        values.into_iter().filter_map(|value| self.table(value)).collect()
+    }
+
     /// Reads an identifier or code, of at most `ID_MAX` bytes.
     pub fn id(&mut self, value: &Value<'_>) -> Option<String> {
         let text = self.text(value)?;
@@ -263,16 +267,13 @@ impl<'t> Reader<'t> {
     pub(crate) fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
         let text = value.get_ref().as_str().unwrap_or_default();
         if text.contains(LIST_SEPARATORS) {
-            let message = format!("this looks like several entries in one string: {advice}");
-            self.warn(value.span(), message);
+            self.warn(value.span(), format!("this looks like several entries in one string: {advice}"));
         }
         self.id(value)
     }
 
     pub fn table<'a, 'i>(&mut self, value: &'a Value<'i>) -> Option<Fields<'a, 'i>> {
-        let table = value.get_ref().as_table();
-        let error = || "must be a table".to_owned();
-        let table = self.check(value, table.ok_or_else(error))?;
+        let table = self.check(value, value.get_ref().as_table().ok_or("must be a table"))?;
         Some(Fields { table, span: value.span(), requested: Vec::new() })
     }
 }
@@ -297,10 +298,6 @@ impl<'a, 'i> Fields<'a, 'i> {
         if !self.requested.contains(&name) {
             self.requested.push(name);
         }
-        self.find(name)
-    }
-
-    fn find(&self, name: &str) -> Option<&'a Value<'i>> {
         let found = self.table.iter().find(|(key, _)| key.get_ref().eq_ignore_ascii_case(name));
         found.map(|(_, value)| value)
     }
@@ -315,8 +312,7 @@ impl<'a, 'i> Fields<'a, 'i> {
 
     /// Returns each key, its span and its value, in file order.
     pub fn entries(&self) -> Vec<(&'a str, Range<usize>, &'a Value<'i>)> {
-        let fields = self.table.iter();
-        let fields = fields.map(|(key, value)| (key.get_ref().as_ref(), key.span(), value));
+        let fields = self.table.iter().map(|(key, value)| (key.get_ref().as_ref(), key.span(), value));
         let mut fields: Vec<_> = fields.collect();
         fields.sort_by_key(|(_, span, _)| span.start);
         fields
@@ -331,8 +327,7 @@ impl<'a, 'i> Fields<'a, 'i> {
                 let expected = self.requested.join(", ");
                 reader.error(span, message!("terms.key", key, expected));
             } else if !keys.insert(key.to_ascii_lowercase()) {
-                let message = format!("the key {key:?} appears twice: keys are case-insensitive");
-                reader.warn(span, message);
+                reader.warn(span, format!("the key {key:?} appears twice: keys are case-insensitive"));
             }
         }
     }

@@ -27,12 +27,10 @@ impl PriceList {
         }
         let types = list.types.iter().map(|kind| (&kind.id, &kind.audience));
         let all = types.chain(list.limits.iter().map(|limits| (&limits.id, &limits.audience)));
-        warnings.extend(all.filter(|(_, audience)| has_joined_codes(audience)).map(|(id, _)| {
-            format!(
-                "{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]"
-            )
-            .into()
-        }));
+        for (id, _) in all.filter(|(_, audience)| has_joined_codes(audience)) {
+            let advice = "For several codes, write a list, like [\"X\", \"Y\"]";
+            warnings.push(format!("{id:?} has a single promo code with spaces in it. {advice}").into());
+        }
         warnings
     }
 }

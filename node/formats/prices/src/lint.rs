@@ -14,6 +14,16 @@ const WARNINGS_MAX: usize = 20;
 /// Entry may close shortly before the event starts, but a day before is probably a mistake.
 const DAY_MS: u64 = 86_400_000;
 
+/// The TOML tables that are checked, each with its name in messages.
+const TABLES: [(&str, &str); 6] = [
+    ("type", "ticket type"),
+    ("rule", "rule"),
+    ("fee", "fee"),
+    ("entry", "entry rule"),
+    ("batch", "batch"),
+    ("reminder", "reminder"),
+];
+
 /// The current time, and the event's start and end if they are set.
 #[derive(Clone, Copy, Debug)]
 pub struct Times {
@@ -29,26 +39,16 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Messa
     };
     let (mut file, mut reader) = (Fields::root(&table), Reader::stored(source, parse_time));
     let (mut codes, mut labels) = (BTreeSet::new(), Vec::new());
-    // Each row has a TOML table, its name in messages, and the keys of its start and end. Warnings are collected as the
-    // reader's errors.
-    for (table, noun, from, until) in [
-        ("type", "ticket type", "from", "until"),
-        ("rule", "rule", "from", "until"),
-        ("fee", "fee", "from", "until"),
-        ("entry", "entry rule", "from", "until"),
-        ("batch", "batch", "from", "until"),
-        ("reminder", "reminder", "sale_opens", "sale_opens"),
-    ] {
-        let rows = file.get(table).map(|rows| reader.list(rows));
-        for row in rows.unwrap_or_default() {
-            let Some(mut row) = reader.table(row) else {
-                continue;
-            };
+    // Warnings are collected as the reader's errors.
+    for (table, noun) in TABLES {
+        let (from, until) = if table == "reminder" { ("sale_opens", "sale_opens") } else { ("from", "until") };
+        for mut row in reader.tables(file.get(table)) {
             if let Some(value) = row.get(from)
                 && let Some((from_ms, ends_ms)) = reader.timestamp(value).zip(times.ends_ms)
                 && from_ms >= ends_ms
             {
-                reader.error(value.span(), format!("the {noun}'s `{from}` is after the end of the event. Check the date, or set a later `entry.until` in the policy"));
+                let advice = "Check the date, or set a later `entry.until` in the policy";
+                reader.error(value.span(), format!("the {noun}'s `{from}` is after the end of the event. {advice}"));
             }
             if let Some(value) = row.get(until)
                 && let Some(until_ms) = reader.timestamp(value)

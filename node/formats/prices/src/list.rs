@@ -23,7 +23,7 @@ pub struct PriceList {
     /// Each rule's slot: the weekdays and hours in which a performance must start for the rule to apply.
     pub(super) slots: Vec<Option<Slot>>,
     /// The indexes of the single-use rules that omit `tickets_per_use`.
-    pub(super) default_sizes: Vec<usize>,
+    pub(super) rules_with_default_limit: Vec<usize>,
     /// Likely mistakes in the file, each with its line.
     pub(super) warnings: Vec<Message>,
 }
@@ -62,7 +62,7 @@ impl PriceList {
 
     /// Lets single-use codes that omit `tickets_per_use` cover any number of tickets, if `is_kept` accepts their ID.
     pub fn keep_unlimited_codes(&mut self, is_kept: impl Fn(&str) -> bool) {
-        for &at in &self.default_sizes {
+        for &at in &self.rules_with_default_limit {
             if is_kept(&self.list.limits[at].id) {
                 self.list.terms.remove_ticket_limit(at);
             }
@@ -73,7 +73,7 @@ impl PriceList {
     /// which an earlier release has given this list.
     pub fn unlimited_codes_in(&self, stored: &List) -> Vec<String> {
         let has_no_limit = |at: &&usize| stored.terms.rules().get(**at).is_some_and(|it| it.tickets_per_use.is_none());
-        self.default_sizes.iter().filter(has_no_limit).map(|at| self.list.limits[*at].id.clone()).collect()
+        self.rules_with_default_limit.iter().filter(has_no_limit).map(|at| self.list.limits[*at].id.clone()).collect()
     }
 
     pub fn currency(&self) -> Currency {
@@ -95,31 +95,28 @@ impl PriceList {
         let section_indices = self.resolve_sections(event, slots, &mut unmatched);
         let rules = self.resolve_rules(event, slots, &section_indices);
         list.terms = list.terms.for_event(|at, _| (rules[at].sections.clone(), rules[at].misses_slot));
-        let add_ons: Vec<_> = rules.into_iter().map(|rule| rule.add_ons).collect();
-        list.terms = list.terms.with_add_on_slots(add_ons);
+        list.terms = list.terms.with_add_on_slots(rules.into_iter().map(|rule| rule.add_ons));
         (list, unmatched)
     }
 
     /// Returns the price of each ticket type, for each of the plan's categories.
     fn resolve_prices(&self, event: &Event<'_>, unmatched: &mut Unmatched) -> Vec<Vec<Option<i64>>> {
-        let unpriced = || vec![None; self.list.types.len()];
         let (priced, in_plan) = (Names::new(&self.categories), Names::new(event.categories));
-        let mut is_used = vec![false; self.categories.len()];
-        let prices = event.categories.iter().enumerate().map(|(category, name)| {
+        let (mut prices, mut is_used) = (Vec::new(), vec![false; self.categories.len()]);
+        for (category, name) in event.categories.iter().enumerate() {
             // A row that is meant for one category does not price another with a similar name.
             let matches_back = |row: &usize| in_plan.all(&self.categories[*row]).contains(&category);
-            let row = priced.find(name).filter(matches_back).and_then(|row| {
+            if let Some(row) = priced.find(name).filter(matches_back)
+                && let Some(row_prices) = self.list.prices.get(row)
+            {
                 is_used[row] = true;
-                self.list.prices.get(row).cloned()
-            });
-            row.unwrap_or_else(|| {
+                prices.push(row_prices.clone());
+            } else {
                 unmatched.without_price.push((*name).to_owned());
-                unpriced()
-            })
-        });
-        let prices = prices.collect();
-        let usage = self.categories.iter().zip(is_used);
-        let unused = usage.filter(|(_, is_used)| !is_used);
+                prices.push(vec![None; self.list.types.len()]);
+            }
+        }
+        let unused = self.categories.iter().zip(is_used).filter(|(_, is_used)| !is_used);
         unmatched.not_in_plan = unused.map(|(name, _)| name.clone()).collect();
         prices
     }
@@ -136,11 +133,11 @@ impl PriceList {
             return Vec::new();
         }
         let in_plan = event.sections;
-        let stems =
+        let products =
             in_plan.iter().zip(slots).map(|(name, slot)| slot.as_ref().map_or(*name, |slot| slot.product.as_str()));
-        let (names, stems) = (Names::new(in_plan), Names::new(stems));
+        let (names, products) = (Names::new(in_plan), Names::new(products));
         let indices = self.sections.iter().map(|section| {
-            let matches = [names.all(&section.name), stems.all(&section.name)].concat();
+            let matches = [names.all(&section.name), products.all(&section.name)].concat();
             if matches.is_empty() {
                 unmatched.sections.push(section.clone());
             }
@@ -227,10 +224,7 @@ impl Unmatched {
         }
         let sections = self.sections.iter().take(SHOWN_MAX);
         let errors = sections.map(|Section { name, line, column }| {
-            format!(
-                "line {line}, column {column}: unknown section {name:?}, expected one of: \
-                 {names}"
-            )
+            format!("line {line}, column {column}: unknown section {name:?}, expected one of: {names}")
         });
         errors.collect()
     }

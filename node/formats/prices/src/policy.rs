@@ -88,8 +88,7 @@ fn read_with<'t>(
     starts: &'t [Option<SlotStart>],
     reader: impl FnOnce(&'t str) -> Reader<'t>,
 ) -> Result<(Policy, EventOptions, Vec<Message>), ParseErrors> {
-    let partners = cx.partners.iter();
-    let partners = partners.flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
+    let partners = cx.partners.iter().flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
     let mut parser = Parser {
         reader: reader(text),
         cx,
@@ -104,8 +103,7 @@ fn read_with<'t>(
         Some(Err(error)) => parser.error(error.span().unwrap_or_default(), error.message()),
         Some(Ok(table)) => {
             if table.get_ref().is_empty() {
-                let message = "the policy is empty, so the event has only the default rules";
-                parser.reader.warn(0..0, message);
+                parser.reader.warn(0..0, "the policy is empty, so the event has only the default rules");
             }
             let mut fields = Fields::root(&table);
             policy = parser.policy(text, &mut fields);
@@ -148,8 +146,7 @@ impl Parser<'_> {
                 |name| fields.require(name, &mut this.reader).and_then(|value| this.reader.timestamp(value));
             let (at_ms, opens_ms) = timestamp("at").zip(timestamp("sale_opens"))?;
             if at_ms >= opens_ms {
-                let message = "the reminder must come before the sale opens";
-                this.error(fields.span(), message);
+                this.error(fields.span(), "the reminder must come before the sale opens");
             }
             Some((at_ms, opens_ms))
         });
@@ -186,28 +183,36 @@ impl Parser<'_> {
         }
         self.check_sale_starts(fields, &policy);
         if self.cx.defaults.refuses_entry_faults && self.reader.error_count() == 0 {
-            let mut added = Vec::new();
-            for fault in entry_faults(&policy) {
-                let rules = fault.default_rules(&policy);
-                if rules.is_empty() {
-                    let (key, row) = fault.row(&policy);
-                    let span = self.list(fields.get(key)).get(row).map_or(0..0, |it| it.span());
-                    self.error(span, fault.message(&policy, &self.cx.sections));
-                }
-                added.extend(rules);
-            }
-            self.add_entry_rules(&mut policy, added);
+            self.resolve_entry_faults(fields, &mut policy);
         }
-        let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
-        let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));
-        let codes = referrals.map(|it| format!("the referral code {}", it.code.to_uppercase()));
+        self.check_duplicates(&policy);
+        policy
+    }
+
+    /// Adds the safe default rules for each fault that has some, and reports the other faults.
+    fn resolve_entry_faults(&mut self, fields: &mut Fields<'_, '_>, policy: &mut Policy) {
+        let mut added = Vec::new();
+        for fault in entry_faults(policy) {
+            let rules = fault.default_rules(policy);
+            if rules.is_empty() {
+                let (key, row) = fault.row(policy);
+                let span = self.list(fields.get(key)).get(row).map_or(0..0, |it| it.span());
+                self.error(span, fault.message(policy, &self.cx.sections));
+            }
+            added.extend(rules);
+        }
+        self.add_entry_rules(policy, added);
+    }
+
+    fn check_duplicates(&mut self, policy: &Policy) {
+        let sellers = policy.sellers.iter().map(|it| format!("the seller {}", it.partner.0));
+        let codes = policy.referrals.iter().map(|it| format!("the referral code {}", it.code.to_uppercase()));
         let mut unique = std::collections::BTreeSet::new();
         for name in sellers.chain(codes) {
             if !unique.insert(name.clone()) {
                 self.error(0..0, format!("{name} is listed twice"));
             }
         }
-        policy
     }
 
     /// Reads the thresholds above which orders are flagged as unusual.
@@ -282,7 +287,7 @@ impl Parser<'_> {
     fn notifications(&mut self, fields: &mut Fields<'_, '_>) -> (Vec<String>, bool) {
         let listed = fields.get("notifications");
         let mut names = self.destinations(listed);
-        let wants_email = fields.get("buyer_email").and_then(|value| self.reader.flag(value));
+        let wants_email = self.reader.flag(fields.get("buyer_email"));
         if names.is_empty() {
             // An explicitly empty list turns off the default email too.
             return (names, !wants_email.unwrap_or(listed.is_none()));
@@ -319,7 +324,7 @@ impl Parser<'_> {
     }
 
     fn flag(&mut self, value: Option<&Value<'_>>) -> bool {
-        value.and_then(|value| self.reader.flag(value)).unwrap_or(false)
+        self.reader.flag(value).unwrap_or(false)
     }
 
     /// Reads `30 days`, `48h` or `10 min` as milliseconds.
@@ -329,13 +334,8 @@ impl Parser<'_> {
         };
         let duration_ms = onsale_units::duration::seconds(&text).map(|seconds| seconds * 1_000);
         if duration_ms.is_none() {
-            self.error(
-                value.span(),
-                format!(
-                    "{text:?} is not a valid duration: write it like \"30 days\", \"48 h\" or \
-                     \"10 min\""
-                ),
-            );
+            let advice = "write it like \"30 days\", \"48 h\" or \"10 min\"";
+            self.error(value.span(), format!("{text:?} is not a valid duration: {advice}"));
         }
         duration_ms.unwrap_or(0)
     }

@@ -126,21 +126,20 @@ impl PriceList {
                 let (name, expected) = (ticket.category, event.categories.join(", "));
                 QuoteError(format!("unknown category {name:?}, expected one of: {expected}").into())
             })?;
-            let section =
-                match (&plan_sections, ticket.section) {
-                    // Without a plan, `sections_of` has listed one section for each ticket, in order.
-                    (None, _) => Some(at),
-                    (Some(_), None) => None,
-                    (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
-                        QuoteError(format!("the event's seating plan has no section {name:?}").into())
-                    })?),
-                };
+            let section = match (&plan_sections, ticket.section) {
+                // Without a plan, `sections_of` has listed one section for each ticket, in order.
+                (None, _) => Some(at),
+                (Some(_), None) => None,
+                (Some(plan), Some(name)) => {
+                    let missing = || QuoteError(format!("the event's seating plan has no section {name:?}").into());
+                    Some(*plan.all(name).first().ok_or_else(missing)?)
+                }
+            };
             Ok(PriceLocation { category: category as u16, section: section.map(|at| at as u16) })
         };
         let stock = self.list.limits.iter().map(|limits| RuleStock {
             sold: request.sold,
             budget: limits.budget,
-            // Whether this buyer has used the rule up.
             is_at_buyer_limit: limits.uses_per_buyer.is_some_and(|max| request.used >= max),
         });
         let locations = request.tickets.iter().enumerate().map(locate);

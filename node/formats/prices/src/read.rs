@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use onsale_core::price;
 use onsale_core::price::{
     CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding, TaxRoundingLevel, Taxes, Terms,
-    TicketType,
+    TermsError, TicketType,
 };
 use onsale_units::message;
 use onsale_units::text::Names;
@@ -27,15 +26,9 @@ pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, ParseErrors
     }
     let (table, errors) = DeTable::parse_recoverable(text);
     for (number, error) in errors.iter().enumerate() {
-        let hint = match number {
-            0 => {
-                ". Put quotes around names with spaces or accents, and around amounts like \
-                 \"65,50\""
-            }
-            _ => "",
-        };
-        let message = format!("{}{hint}", error.message());
-        reader.error(error.span().unwrap_or(0..0), message);
+        let hint = ". Put quotes around names with spaces or accents, and around amounts like \"65,50\"";
+        let hint = if number == 0 { hint } else { "" };
+        reader.error(error.span().unwrap_or(0..0), format!("{}{hint}", error.message()));
     }
     if !errors.is_empty() {
         return Err(ParseErrors(reader.into_errors()));
@@ -71,20 +64,18 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         // Cleared when a discount amount is not a multiple of the step, the smallest amount that can be charged.
         is_in_steps: true.into(),
     };
-    let floor = floor.and_then(|floor| scope.discount_amount(floor, reader));
-    let floor = floor.unwrap_or(0);
+    let floor = floor.and_then(|floor| scope.discount_amount(floor, reader)).unwrap_or(0);
     let (categories, mut prices) = categories(prices, &scope, reader);
     for row in &mut prices {
         unsold.iter().for_each(|kind| row[*kind] = None);
     }
-    let fees = fees.into_iter();
-    let fees = fees.filter_map(|value| fee::read(value, &scope, tax_ppm, reader)).collect();
+    let fees = fees.into_iter().filter_map(|value| fee::read(value, &scope, tax_ppm, reader)).collect();
     let zone = zone
         .and_then(|value| Zone::read(&reader.text(value)?).map_err(|reason| reader.error(value.span(), reason)).ok());
 
     // Read the discount rules into parallel lists, with one element for each rule.
     let (mut limits, mut rules, mut slots) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut spans, mut default_sizes) = (Vec::new(), Vec::new());
+    let (mut spans, mut rules_with_default_limit) = (Vec::new(), Vec::new());
     for value in rule_tables {
         if let Some(parsed) = rule::read(value, &mut scope, reader) {
             let id = &parsed.limits.id;
@@ -92,7 +83,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
             if !id.is_empty() && limits.iter().any(is_same) {
                 reader.error(value.span(), message!("terms.rule", id));
             }
-            default_sizes.extend(parsed.has_default_size.then_some(rules.len()));
+            rules_with_default_limit.extend(parsed.has_default_limit.then_some(rules.len()));
             limits.push(parsed.limits);
             rules.push(parsed.rule);
             slots.push(parsed.slot);
@@ -105,13 +96,12 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     // Check the rules against each other.
     let terms = Terms::new(currency.step, floor, rules);
     let terms = terms.map_err(|error| match error {
-        price::TermsError::BestOfApart { rule } => {
+        TermsError::BestOfApart { rule } => {
             let span = spans.get(rule).cloned().unwrap_or(0..0);
-            let message = "rules with the same best_of must be next to each other";
-            reader.error(span, message);
+            reader.error(span, "rules with the same best_of must be next to each other");
         }
         // Both have already been reported at their position in the file.
-        price::TermsError::TooManyRules | price::TermsError::Amount => {
+        TermsError::TooManyRules | TermsError::Amount => {
             reader.error(0..0, "there are too many rules, or an amount is out of range")
         }
     });
@@ -130,7 +120,8 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         terms,
         presale_until_ms,
     };
-    let mut list = PriceList { list, categories, sections, zone, slots, default_sizes, warnings: reader.warnings() };
+    let mut list =
+        PriceList { list, categories, sections, zone, slots, rules_with_default_limit, warnings: reader.warnings() };
     list.allow_corrected(true);
     Some(list)
 }
@@ -179,9 +170,7 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
         return (taxes, 0);
     };
     let rate = fields.require("rate", reader).and_then(|rate| reader.percent(rate));
-    if let Some(included) = fields.get("included") {
-        taxes.included = reader.flag(included).unwrap_or(true);
-    }
+    taxes.included = reader.flag(fields.get("included")).unwrap_or(true);
     let per = [("rate", TaxRoundingLevel::Rate), ("ticket", TaxRoundingLevel::Ticket)];
     taxes.per = one_of(fields.get("per"), per, reader).unwrap_or(taxes.per);
     let round = [("half_up", TaxRounding::HalfUp), ("down", TaxRounding::Down)];
@@ -226,8 +215,7 @@ fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'
         let Some(mut fields) = reader.table(value) else {
             continue;
         };
-        let id = fields.require("id", reader).and_then(|id| reader.id(id));
-        let id = id.unwrap_or_default();
+        let id = fields.require("id", reader).and_then(|id| reader.id(id)).unwrap_or_default();
         // Callers may send the ID in any case, but a sale folds only ASCII letters.
         let id = if lowercase_non_ascii(&id) == id { id } else { lowercase_non_ascii(&id).to_ascii_lowercase() };
         if rule::type_index(&id, &types).is_some() {
@@ -263,8 +251,7 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
     }
     let names = reader.table(value).map_or(Vec::new(), |fields| fields.entries());
     if names.is_empty() {
-        let message = "the table is empty: add a name like { en = \"Adult\" }, or remove the key";
-        reader.warn(value.span(), message);
+        reader.warn(value.span(), "the table is empty: add a name like { en = \"Adult\" }, or remove the key");
     }
     names.into_iter().filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?))).collect()
 }
@@ -280,8 +267,7 @@ fn categories(
     };
     let entries = prices.entries();
     if entries.len() > CATEGORIES_MAX || entries.is_empty() {
-        let message = format!("[prices] must have 1 to {CATEGORIES_MAX} categories");
-        reader.error(prices.span(), message);
+        reader.error(prices.span(), format!("[prices] must have 1 to {CATEGORIES_MAX} categories"));
     }
     let (mut categories, mut prices): (Vec<String>, _) = (Vec::new(), Vec::new());
     let mut unique = BTreeSet::new();

@@ -61,7 +61,7 @@ pub struct ParsedRule {
     pub rule: Rule,
     pub slot: Option<Slot>,
     /// The file omits `tickets_per_use`, and the rule has the default of a single-use code.
-    pub has_default_size: bool,
+    pub has_default_limit: bool,
 }
 
 /// Returns the tickets that a single-use code covers unless its list says otherwise: the fewest that get the discount.
@@ -88,8 +88,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
     if let Some(slot) = slot
         && !scope.has_zone
     {
-        let message = "a slot needs a time zone: add a line like zone = \"Europe/Berlin\" at the top of \
-             the file";
+        let message = "a slot needs a time zone: add a line like zone = \"Europe/Berlin\" at the top of the file";
         reader.error(slot.span(), message);
     }
     let slot = slot.and_then(|slot| Slot::read(slot, reader));
@@ -117,7 +116,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
             u8::try_from(at).ok()
         }),
         // Whether the rest of the budget is granted when it no longer covers a full discount.
-        gives_rest: fields.get("give_rest").and_then(|flag| reader.flag(flag)).unwrap_or(false),
+        gives_rest: reader.flag(fields.get("give_rest")).unwrap_or(false),
         tickets_per_use: None,
     };
     let budget = fields.get("budget");
@@ -131,7 +130,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         uses: uses.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
         uses_per_buyer: uses_per_buyer.and_then(|uses| reader.count(uses, LIMIT_RANGE)),
         // Whether returned tickets restore the rule's limits.
-        reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
+        reopens: reader.flag(reopens).unwrap_or(true),
     };
     if has_empty_value(&mut fields, &["members", "channels", "types", "slot"]) {
         limits.budget = Some(0);
@@ -147,12 +146,11 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
             Some(count(Some(size), reader))
         }
     };
-    let has_default_size = size.is_none() && rule.tickets_per_use.is_some();
+    let has_default_limit = size.is_none() && rule.tickets_per_use.is_some();
     // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
     if reader.error_count() == errors {
         if let Some(reason) = reach::contradiction(&rule, &limits.audience, scope.types) {
-            let message = format!("the rule {:?} can never apply: {reason}", limits.id);
-            reader.warn(value.span(), message);
+            reader.warn(value.span(), format!("the rule {:?} can never apply: {reason}", limits.id));
         }
         if matches!(rule.kind, Kind::Cheapest { group, take, .. } if take > group) {
             let message = "`take` is the number of discounted tickets in a group, so it cannot exceed `group`";
@@ -164,7 +162,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         }
     }
     fields.finish(reader);
-    Some(ParsedRule { limits, rule, slot, has_default_size })
+    Some(ParsedRule { limits, rule, slot, has_default_limit })
 }
 
 fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Option<Kind> {
@@ -201,11 +199,8 @@ fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>)
         },
         "set" => Kind::Set { price: money(fields.require("price", reader), reader) },
         _ => {
-            let message = format!(
-                "unknown rule kind {name:?}, expected one of: percent, amount, cheapest, \
-                 first, bundle, set"
-            );
-            reader.error(value.span(), message);
+            let expected = "percent, amount, cheapest, first, bundle, set";
+            reader.error(value.span(), format!("unknown rule kind {name:?}, expected one of: {expected}"));
             return None;
         }
     })
@@ -227,8 +222,7 @@ fn bundle(value: &Value<'_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<
         }
     }
     if parts.is_empty() {
-        let message = "must name ticket types, like { adult = 2, child = 2 }";
-        reader.error(value.span(), message);
+        reader.error(value.span(), "must name ticket types, like { adult = 2, child = 2 }");
     }
     parts
 }
@@ -275,21 +269,18 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
         uses_per_code: uses_per_code.or(has_empty_value(fields, &["codes"]).then_some(UNLIMITED)),
         channels: channels(fields.get("channels"), reader),
         members: fields.get("members").map_or(Vec::new(), |names| ids(names, "to allow every buyer", reader)),
-        codes: {
-            let codes = fields.get("codes");
-            let mut codes = codes.map_or(Vec::new(), |codes| {
-                ids(
-                    codes,
-                    "if no promo code is needed. To add codes later, replace it with `uses_per_code = 1`",
-                    reader,
-                )
-            });
-            codes.iter_mut().for_each(|code| code.make_ascii_uppercase());
-            codes.sort();
-            codes.dedup();
-            codes
-        },
+        codes: fields.get("codes").map_or(Vec::new(), |codes| promo_codes(codes, reader)),
     }
+}
+
+/// Reads promo codes in the form of `Audience::codes`.
+fn promo_codes(value: &Value<'_>, reader: &mut Reader<'_>) -> Vec<String> {
+    let otherwise = "if no promo code is needed. To add codes later, replace it with `uses_per_code = 1`";
+    let mut codes = ids(value, otherwise, reader);
+    codes.iter_mut().for_each(|code| code.make_ascii_uppercase());
+    codes.sort();
+    codes.dedup();
+    codes
 }
 
 /// Reads promo codes or member classes. For an empty list, `otherwise` completes the advice to omit the key.
@@ -299,9 +290,8 @@ fn ids(value: &Value<'_>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<Strin
 }
 
 pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> {
-    let otherwise = "to include every channel";
-    let values = value.map_or(Vec::new(), |value| reader.non_empty(value, otherwise));
-    let channels = (values.into_iter()).filter_map(|value| reader.count(value, 0..65_536));
+    let values = value.map_or(Vec::new(), |value| reader.non_empty(value, "to include every channel"));
+    let channels = values.into_iter().filter_map(|value| reader.count(value, 0..65_536));
     let mut unique = BTreeSet::new();
     channels.map(|channel| channel as u16).filter(|channel| unique.insert(*channel)).collect()
 }

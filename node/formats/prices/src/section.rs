@@ -44,8 +44,7 @@ impl Sections {
                     next
                 }
                 (None, Err(_)) => {
-                    let message = "the rules name more sections than a seating plan can have";
-                    reader.error(value.span(), message);
+                    reader.error(value.span(), "the rules name more sections than a seating plan can have");
                     continue;
                 }
             };

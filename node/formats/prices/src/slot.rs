@@ -102,8 +102,7 @@ impl Slot {
         if let Some(value) = fields.get("weekdays") {
             let days = reader.list(value);
             if days.is_empty() {
-                let message = "must list at least one day: 1 is Monday, 7 is Sunday";
-                reader.error(value.span(), message);
+                reader.error(value.span(), "must list at least one day: 1 is Monday, 7 is Sunday");
             }
             let days = days.into_iter().filter_map(|day| reader.count(day, 1..8));
             // Day 1 is bit 0, so the weekend `[6, 7]` becomes `0b110_0000`.

@@ -42,9 +42,7 @@ impl<'a> Archive<'a> {
 
     /// Visits the tags of one part by their local names. A missing part has none.
     pub fn walk(&mut self, path: &str, mut visit: impl FnMut(&str, Tag<'_>) -> io::Result<()>) -> io::Result<()> {
-        let Some(&index) = self.parts.get(&part_key(path)) else {
-            return Ok(());
-        };
+        let Some(&index) = self.parts.get(&part_key(path)) else { return Ok(()) };
         let part = self.zip.by_index(index).map_err(damaged)?;
         let size = part.size();
         let left = self.bytes_left.checked_sub(size);
@@ -57,9 +55,7 @@ impl<'a> Archive<'a> {
         loop {
             buffer.clear();
             match reader.read_event_into(&mut buffer).map_err(damaged)? {
-                Event::Start(_) if depth == DEPTH_MAX => {
-                    return Err(damaged("it is nested too deeply"));
-                }
+                Event::Start(_) if depth == DEPTH_MAX => return Err(damaged("it is nested too deeply")),
                 Event::Start(tag) => {
                     let name = tag.local_name().into_inner();
                     depth += 1;
@@ -78,7 +74,7 @@ impl<'a> Archive<'a> {
                     if ignored_depth.is_none() {
                         visit(name, Tag::Close(&text))?;
                     }
-                    ignored_depth = ignored_depth.filter(|it| *it < depth);
+                    ignored_depth = ignored_depth.filter(|ignored| *ignored < depth);
                     depth = depth.saturating_sub(1);
                     text.clear();
                 }
@@ -106,11 +102,11 @@ pub(crate) fn part_key(path: &str) -> String {
     segments.join("/").to_ascii_lowercase()
 }
 
-/// Returns the attribute with this local name, or an empty string.
 pub(crate) fn attribute(tag: &BytesStart<'_>, name: &str) -> String {
     let mut all = tag.attributes();
-    let found = all.with_checks(false).map_while(Result::ok).find(|it| it.key.local_name().into_inner() == name);
-    found.map_or_else(String::new, |it| unescape(&it.value))
+    let found =
+        all.with_checks(false).map_while(Result::ok).find(|attribute| attribute.key.local_name().into_inner() == name);
+    found.map_or_else(String::new, |attribute| unescape(&attribute.value))
 }
 
 fn unescape(text: &str) -> String {

@@ -38,9 +38,7 @@ pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<
             ReadFieldResult::Field { record_end } => record_end,
             // The text ends with a newline, so a field is unfinished at the end only if a quote was never closed.
             _ if written == 0 => break,
-            _ => {
-                return Err(io::Error::other(onsale_units::message!("import.quote", line)));
-            }
+            _ => return Err(io::Error::other(onsale_units::message!("import.quote", line))),
         };
         column += 1;
         let text = trimmed(&String::from_utf8_lossy(&field[..written]));
@@ -66,6 +64,5 @@ fn delimiter(text: &str) -> u8 {
         let has_unquoted = |line: &&str| line.split('"').step_by(2).any(|part| part.as_bytes().contains(delimiter));
         text.lines().take(100).filter(has_unquoted).count()
     };
-    let best = b"|,;\t".iter().copied().max_by_key(lines_with);
-    best.unwrap_or(b',')
+    b"|,;\t".iter().copied().max_by_key(lines_with).unwrap_or(b',')
 }

@@ -6,7 +6,7 @@ const FORMAT_BYTES_MAX: usize = 255;
 
 /// Returns `CZK` for `#,##0.00 [$CZK]`, and `€` for `_-* 0.00\ "€"_-`.
 pub(crate) fn of_format(format: &str) -> Option<String> {
-    let positive = format.split(';').next().filter(|it| it.len() <= FORMAT_BYTES_MAX)?;
+    let positive = format.split(';').next().filter(|part| part.len() <= FORMAT_BYTES_MAX)?;
     let (mut characters, mut shown) = (positive.chars(), String::new());
     while let Some(character) = characters.next() {
         match character {
@@ -14,8 +14,8 @@ pub(crate) fn of_format(format: &str) -> Option<String> {
             '_' | '*' => drop(characters.next()),
             // A colour, a condition, or a currency and its locale.
             '[' => {
-                let inner = String::from_iter(characters.by_ref().take_while(|it| *it != ']'));
-                shown.extend(inner.strip_prefix('$').and_then(|it| it.split('-').next()));
+                let inner = String::from_iter(characters.by_ref().take_while(|c| *c != ']'));
+                shown.extend(inner.strip_prefix('$').and_then(|currency| currency.split('-').next()));
             }
             _ if character.is_whitespace() || "#0?,.'()+-\\\"".contains(character) => {}
             _ => shown.push(character),

@@ -13,8 +13,7 @@ pub(crate) fn built_in_formats() -> impl Iterator<Item = u32> {
 
 /// Returns whether a custom format shows a date or a time. Literal text, colours and currencies do not count.
 pub(crate) fn is_format(format: &str) -> bool {
-    let unquoted = format.split('"').step_by(2);
-    let codes = unquoted.flat_map(|part| part.split(['[', ']']).step_by(2)).collect::<String>();
+    let codes = format.split('"').step_by(2).flat_map(|part| part.split(['[', ']']).step_by(2)).collect::<String>();
     codes.contains(['d', 'D', 'y', 'Y', 'h', 'H']) && !codes.replace(".000", "").contains(['0', '#'])
 }
 

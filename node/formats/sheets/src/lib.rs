@@ -1,6 +1,5 @@
 //! Reads the cells of `csv`, `xlsx`, `xls` and `ods` files as text, in bounded time and memory. A file's content
-//! decides its format.
-//! A `table` finds the header, and gives access to cells by field.
+//! decides its format. A `Table` finds the header, and gives access to cells by field.
 
 mod archive;
 mod csv;
@@ -29,6 +28,7 @@ pub use self::totals::TOTALS;
 /// The size of the largest file that is read.
 pub const BYTES_MAX: usize = 16 << 20;
 const CELLS_MAX: usize = 2_000_000;
+const MINUTE_S: i64 = 60;
 
 #[derive(Debug, Default)]
 pub struct Sheet {
@@ -56,22 +56,21 @@ pub struct Cell {
 
 /// Returns the visible sheets that are not blank. Times are rounded to minutes.
 pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
-    Ok(read_sheets(file, 60, None)?.into_iter().map(|(sheet, _)| sheet).collect())
+    Ok(read_sheets(file, MINUTE_S, None)?.into_iter().map(|(sheet, _)| sheet).collect())
 }
 
 /// Reads a list of payments. It keeps seconds, and repeats a merged date or text in each row that has an
 /// amount of its own. A merged amount counts once.
 pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
     let is_amount = |cell: &Cell| {
-        let number = cell.text.trim_matches(|it: char| !it.is_ascii_digit());
+        let number = cell.text.trim_matches(|c: char| !c.is_ascii_digit());
         let is_date =
             cell.is_date || number.contains(['/', '-']) || (number.matches('.').count() == 2 && !number.contains(','));
         !is_date && !number.is_empty() && cell.text.len() - number.len() <= " EUR CR".len()
     };
     let is_amount = |cell: &Cell| cell.text.len() < 40 && is_amount(cell);
-    let mut sheets = Vec::new();
-    let mut cells = 0;
-    for (mut sheet, merged) in read_sheets(file, 1, None)? {
+    let (mut sheets, mut cells, step_s) = (Vec::new(), 0, 1);
+    for (mut sheet, merged) in read_sheets(file, step_s, None)? {
         merged::fill(&mut sheet, &merged, |cell| !is_amount(cell), |row| row.iter().any(is_amount))?;
         cells += sheet.cells.len();
         check_cell_count(cells)?;
@@ -85,6 +84,7 @@ pub fn is_workbook_part(name: &str) -> bool {
     ["_rels/.rels", "xl/workbook.xml", "mimetype"].contains(&archive::part_key(name).as_str())
 }
 
+/// Rounds times to multiples of `step_s` seconds. `encoding` applies to a CSV file that is not Unicode.
 fn read_sheets(
     file: &[u8],
     step_s: i64,
@@ -114,7 +114,6 @@ fn read_sheets(
 }
 
 impl Sheet {
-    /// Puts the cells in reading order, and keeps the first of any that share an address.
     fn sort(&mut self) {
         self.cells.sort_by_key(|cell| (cell.row, cell.column));
         self.cells.dedup_by_key(|cell| (cell.row, cell.column));
@@ -123,14 +122,14 @@ impl Sheet {
 
 /// Returns the number of the column with these letters: 28 for `AB`.
 pub fn column_number(letters: &str) -> Option<u32> {
-    let is_valid = (1..=3).contains(&letters.len()) && letters.bytes().all(|it| it.is_ascii_alphabetic());
+    let is_valid = (1..=3).contains(&letters.len()) && letters.bytes().all(|byte| byte.is_ascii_alphabetic());
     // The low five bits of an ASCII letter are its position in the alphabet, in either case.
     let digits = letters.bytes().map(|letter| u32::from(letter & 31));
     is_valid.then(|| digits.fold(0, |number, digit| number * 26 + digit))
 }
 
 fn trimmed(text: &str) -> Arc<str> {
-    let is_blank = |it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{1a}');
+    let is_blank = |c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}' | '\u{1a}');
     text.trim_matches(is_blank).into()
 }
 

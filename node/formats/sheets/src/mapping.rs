@@ -39,7 +39,7 @@ impl Mapping {
         if text.len() > BYTES_MAX {
             return Err(invalid(format!("it has more than {BYTES_MAX} bytes")));
         }
-        let typed: Mapping = serde_json::from_str(text).map_err(|it| invalid(it.to_string()))?;
+        let typed: Mapping = serde_json::from_str(text).map_err(|cause| invalid(cause.to_string()))?;
         typed.check_encoding().map_err(invalid)?;
         Ok(Mapping::default().with(&typed))
     }
@@ -82,7 +82,7 @@ impl Mapping {
 
     pub fn encoding(&self) -> Option<&'static Encoding> {
         let encoding = Encoding::for_label(self.encoding.as_ref()?.as_bytes());
-        encoding.filter(|it| it.is_ascii_compatible())
+        encoding.filter(|encoding| encoding.is_ascii_compatible())
     }
 
     fn check_encoding(&self) -> Result<(), String> {
@@ -100,8 +100,7 @@ impl Mapping {
 
     /// Returns the meaning of a cell, whatever its case and accents.
     pub fn meaning(&self, column: u32, value: &str) -> Option<&str> {
-        let meaning = self.values.get(&column)?.get(&value_key(value));
-        meaning.map(String::as_str)
+        self.values.get(&column)?.get(&value_key(value)).map(String::as_str)
     }
 
     pub(crate) fn set_meaning(&mut self, column: u32, value: &str, meaning: &str) {
@@ -114,7 +113,7 @@ impl Mapping {
         self.encoding = later.encoding.clone().or(self.encoding);
         for (column, field) in &later.columns {
             let earlier = self.columns.insert(*column, field.clone());
-            if field == IGNORE || earlier.is_some_and(|it| it != *field) {
+            if field == IGNORE || earlier.is_some_and(|earlier| earlier != *field) {
                 self.values.remove(column);
             }
         }
@@ -129,11 +128,11 @@ impl Mapping {
     /// Checks that it names only these fields, and columns up to `width`.
     pub fn check(&self, fields: &[&str], width: u32) -> Result<(), Message> {
         let mut columns = self.columns.keys().chain(self.values.keys());
-        if let Some(column) = columns.find(|it| !(1..=width).contains(it)) {
+        if let Some(column) = columns.find(|column| !(1..=width).contains(column)) {
             return Err(message!("mapping.column", column, width));
         }
         let mut named = self.columns.values();
-        match named.find(|it| *it != IGNORE && !fields.contains(&it.as_str())) {
+        match named.find(|field| *field != IGNORE && !fields.contains(&field.as_str())) {
             Some(field) => Err(message!("mapping.field", field, fields.join(", "))),
             None => Ok(()),
         }
@@ -169,9 +168,9 @@ impl Mappings {
     pub fn encoding(&self, layout_in: impl Fn(&'static Encoding) -> Option<String>) -> Option<&'static Encoding> {
         self.given.encoding().or_else(|| {
             let saved = self.saved.values().filter_map(Mapping::encoding);
-            let distinct = BTreeMap::from_iter(saved.map(|it| (it.name(), it)));
+            let distinct = BTreeMap::from_iter(saved.map(|encoding| (encoding.name(), encoding)));
             distinct.into_values().find(|&encoding| {
-                let mapping = layout_in(encoding).and_then(|it| self.saved.get(&it));
+                let mapping = layout_in(encoding).and_then(|layout| self.saved.get(&layout));
                 mapping.and_then(Mapping::encoding) == Some(encoding)
             })
         })
@@ -203,7 +202,8 @@ pub struct Proposal {
 impl Proposal {
     /// Returns whether nothing is left to decide.
     pub fn is_complete(&self) -> bool {
-        let is_decided = |it: &Column| it.field.is_some() && it.values.iter().all(|it| it.meaning.is_some());
+        let is_decided =
+            |column: &Column| column.field.is_some() && column.values.iter().all(|value| value.meaning.is_some());
         self.missing.is_empty() && self.columns.iter().all(is_decided)
     }
 }
@@ -238,7 +238,7 @@ impl Column {
             number,
             heading: shortened(heading),
             field: field.map(Into::into),
-            meanings: meanings.iter().map(|it| (*it).into()).collect(),
+            meanings: meanings.iter().map(|meaning| (*meaning).into()).collect(),
             ..Column::default()
         }
     }
@@ -253,7 +253,7 @@ impl Column {
         if needs_examples && !self.examples.contains(&text) {
             self.examples.push(text.clone());
         }
-        let is_same = |it: &&mut Value| it.text.eq_ignore_ascii_case(&text);
+        let is_same = |value: &&mut Value| value.text.eq_ignore_ascii_case(&text);
         if let Some(value) = self.values.iter_mut().find(is_same) {
             value.rows = value.rows.saturating_add(1);
         } else if !self.meanings.is_empty() && self.values.len() < VALUES_MAX {

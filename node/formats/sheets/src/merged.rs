@@ -25,7 +25,7 @@ pub(crate) fn fill(
     if merged.is_empty() {
         return Ok(shared);
     }
-    let last_rows = BTreeMap::from_iter(merged.iter().map(|it| ((it.first, it.column), it.last)));
+    let last_rows = BTreeMap::from_iter(merged.iter().map(|span| ((span.first, span.column), span.last)));
     let (mut open, mut copies) = (Vec::<(&Cell, u32)>::new(), Vec::new());
     for row in sheet.cells.chunk_by(|a, b| a.row == b.row) {
         if is_data(row) {

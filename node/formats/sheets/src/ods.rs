@@ -21,11 +21,13 @@ pub(crate) fn read(archive: &mut Archive<'_>, book: &mut Workbook) -> io::Result
         "encryption-data" => Err(unsupported("an encrypted workbook")),
         _ => Ok(()),
     })?;
+    // The name of the style being read, and the styles that hide a sheet.
     let (mut style, mut hidden_styles, mut is_visible) = (String::new(), BTreeSet::new(), false);
+    // The run of rows and of columns that the current cell fills.
     let (mut rows, mut columns) = (1..1_u32, 1..1_u32);
     let (mut cell, mut text, mut is_paragraph) = (None, String::new(), false);
     archive.walk(CONTENT, |name, tag| {
-        if let (true, Tag::Text(part) | Tag::Close(part)) = (is_paragraph, &tag) {
+        if is_paragraph && let Tag::Text(part) | Tag::Close(part) = &tag {
             text.push_str(part);
         }
         match (name, tag) {

@@ -67,16 +67,14 @@ impl Table {
     pub fn read(file: &[u8], fields: &[(&'static str, &[&str])], options: &Options) -> io::Result<Table> {
         let mut headings = Headings::new();
         for (field, aliases) in fields {
-            let names = aliases.iter().chain([field]);
-            headings.push((*field, names.map(|name| fold(name)).collect()));
+            headings.push((*field, aliases.iter().chain([field]).map(|name| fold(name)).collect()));
         }
-        let sheets = crate::read_sheets(file, 60, options.encoding)?;
+        let sheets = crate::read_sheets(file, crate::MINUTE_S, options.encoding)?;
         let sheet_names: Vec<String> = sheets.iter().map(|(sheet, _)| sheet.name.clone()).collect();
         let is_selected = |(sheet, _): &(Sheet, _)| {
             let name = options.sheet.as_ref();
             name.is_none_or(|name| name.to_lowercase() == sheet.name.to_lowercase())
         };
-        // Take the first sheet whose header matches the most fields.
         let sheet = sheets
             .into_iter()
             .filter(is_selected)
@@ -120,7 +118,7 @@ impl Table {
 
     /// Gives a column to a field, in place of the field's earlier column, or leaves it out.
     pub fn assign(&mut self, column: u32, field: Option<&'static str>) {
-        self.columns.retain(|_, it| *it != column);
+        self.columns.retain(|_, assigned| *assigned != column);
         self.columns.extend(field.map(|field| (field, column)));
     }
 
@@ -164,7 +162,7 @@ impl<'a> Row<'a> {
     pub fn text(&self, field: &str) -> &'a str {
         let text = self.cell(field).map_or("", |cell| &*cell.text);
         // Exports protect text from spreadsheets as `="007"` or `'007`.
-        let formula = text.strip_prefix("=\"").and_then(|it| it.strip_suffix('"'));
+        let formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
         let quoted = text.strip_prefix('\'');
         // An apostrophe before a letter is kept, as in the name `'t Hart`.
         let quoted = quoted.filter(|rest| !rest.starts_with(char::is_alphabetic));
@@ -181,7 +179,7 @@ impl<'a> Row<'a> {
             return Some(message!("import.wide"));
         }
         let mut amounts = ADDITIVE_FIELDS.iter().filter_map(|field| self.cell(field));
-        if let Some(Cell { text, .. }) = amounts.find(|it| self.table.merged.contains(&(it.row, it.column))) {
+        if let Some(Cell { text, .. }) = amounts.find(|cell| self.table.merged.contains(&(cell.row, cell.column))) {
             return Some(message!("import.merged_amount", text));
         }
         // A cell is inexact if its text may differ from what a spreadsheet shows. Only columns that are in use matter.
@@ -241,8 +239,7 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
     let typical = median(rows(sheet).rev().take(1_000).map(<[Cell]>::len));
     // A row is full if it is as wide as the data, and more than half as wide as the widest row near the top.
     let full_width = typical.max(widest / 2 + 1);
-    let first_full = top.iter().position(|row| row.len() >= full_width);
-    let first_full = first_full.unwrap_or(0);
+    let first_full = top.iter().position(|row| row.len() >= full_width).unwrap_or(0);
     // A single match can also be a title, or a value in a table whose headings are unknown. So it counts only in a
     // one-column table, or in a row of several cells that is no lower than the first full row or follows a blank row.
     let is_plausible = |at: &usize| match scores[*at] {
@@ -257,7 +254,7 @@ fn find_header<'a>(sheet: &'a Sheet, headings: &Headings) -> &'a [Cell] {
         Some(at) if top[at].len() == 1 && scores.get(at + 1) == Some(&1) => top[at + 1],
         Some(at) => top[at],
         None => {
-            let is_value = |cell: &Cell| cell.text.contains(|it: char| it.is_numeric() || it == '@');
+            let is_value = |cell: &Cell| cell.text.contains(|c: char| c.is_numeric() || c == '@');
             top.get(first_full).copied().filter(|row| row.len() > 1 && !row.iter().any(is_value)).unwrap_or_default()
         }
     }
@@ -268,10 +265,9 @@ fn follows_blank_row(rows: &[&[Cell]], at: usize) -> bool {
     rows[at - 1][0].row + 1 < rows[at][0].row
 }
 
-/// Returns the numbers of the rows that are neither data nor the header.
 fn skipped_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> Vec<u32> {
     // A footer such as "Printed on 3 May" stands alone, below a blank row.
-    let is_digit_or_colon = |it: char| it.is_numeric() || it == ':';
+    let is_digit_or_colon = |c: char| c.is_numeric() || c == ':';
     let is_remark = |row: &[Cell]| match row {
         [only] => only.text.contains(' ') && only.text.contains(is_digit_or_colon),
         _ => false,
@@ -286,8 +282,7 @@ fn skipped_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> Vec<u32> {
     let (mut skipped, mut totals) = (Vec::new(), Totals::default());
     for (at, row) in all.iter().enumerate() {
         let number = row[0].row;
-        let texts = row.iter().map(|cell| &cell.text);
-        let repeats_header = texts.eq(header.iter().map(|cell| &cell.text));
+        let repeats_header = row.iter().map(|cell| &cell.text).eq(header.iter().map(|cell| &cell.text));
         let is_footer = footer.is_some_and(|first| at >= first);
         let is_data = number > header_row && !repeats_header && !is_footer && !totals.is_total(row);
         if !is_data && number != header_row {
@@ -299,6 +294,7 @@ fn skipped_rows(sheet: &Sheet, header_row: u32, header: &[Cell]) -> Vec<u32> {
 
 /// Rewrites `12.0` as `12` in columns without fractions. Data tools save whole numbers like that.
 fn drop_zero_decimals(cells: &mut [Cell], is_data: impl Fn(&Cell) -> bool) {
+    /// Returns the whole part of a decimal number, and whether its fraction is `0`.
     fn decimal(cell: &Cell) -> Option<(&str, bool)> {
         let text = Some(&cell.text).filter(|text| text.len() <= HEADING_BYTES_MAX)?;
         let (whole, fraction) = text.split_once(['.', ','])?;

@@ -28,7 +28,7 @@ pub(crate) struct Totals<'a> {
 impl<'a> Totals<'a> {
     /// Takes the next row, and returns whether it is a total.
     pub fn is_total(&mut self, row: &'a [Cell]) -> bool {
-        let is_total = self.judge(row);
+        let is_total = self.looks_like_total(row);
         if is_total {
             self.group_start = self.rows.len();
             self.group_sums.clear();
@@ -38,7 +38,7 @@ impl<'a> Totals<'a> {
         is_total
     }
 
-    fn judge(&mut self, row: &[Cell]) -> bool {
+    fn looks_like_total(&mut self, row: &[Cell]) -> bool {
         let words = row[0].text.split([' ', ':', '：', '(', ')']);
         if row[0].text.len() <= LABEL_BYTES_MAX {
             let first = String::from_iter(words.filter(|word| !word.starts_with(char::is_numeric))).to_lowercase();
@@ -62,11 +62,12 @@ impl<'a> Totals<'a> {
         let is_known = |name: &String| self.labels.contains(name) || COUNTED.split(' ').any(|word| word == name);
         let is_sum = |cell: &Cell| {
             let is_in = |sums: &BTreeMap<u32, i64>| {
-                hundredths(cell).is_some_and(|it| it != 0 && sums.get(&cell.column) == Some(&it))
+                hundredths(cell).is_some_and(|value| value != 0 && sums.get(&cell.column) == Some(&value))
             };
             (self.rows.len() > 1 && is_in(&self.sums))
                 || (self.rows.len() > self.group_start + 1 && is_in(&self.group_sums))
         };
+        // The row needs evidence: a number that is a sum, fewer cells than the last row, or a label seen before.
         if is_unlabelled {
             row.iter().all(is_sum)
         } else if groups.iter().any(String::is_empty) {
@@ -92,15 +93,14 @@ impl<'a> Totals<'a> {
 }
 
 fn label(cell: &Cell) -> String {
-    let characters = cell.text.chars().take(LABEL_BYTES_MAX);
-    characters.filter(|it| it.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+    cell.text.chars().take(LABEL_BYTES_MAX).filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns what may stand beside a word for "total": `stalls` for "Stalls total", and an empty string for "Total".
 fn groups_in(cell: &Cell) -> Vec<String> {
     let text = label(cell);
     // "Summer" is a single word. Chinese has no spaces.
-    let is_phrase = cell.text.chars().take(LABEL_BYTES_MAX).any(|it| !it.is_alphanumeric());
+    let is_phrase = cell.text.chars().take(LABEL_BYTES_MAX).any(|c| !c.is_alphanumeric());
     let words = TOTALS.split(' ').chain(SUBTOTALS.split(' '));
     let rests = words.filter_map(|word| {
         let rest = text.strip_prefix(word).or_else(|| text.strip_suffix(word))?;

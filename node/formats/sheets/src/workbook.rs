@@ -53,7 +53,7 @@ pub(crate) enum Value {
 impl Value {
     /// Keeps the currency beside the amount, so that it is not taken for another.
     pub fn money(amount: &str, sign: &str) -> Option<Value> {
-        let amount = amount.parse::<f64>().ok().filter(|it| it.abs() < EXACT_BELOW)?;
+        let amount = amount.parse::<f64>().ok().filter(|value| value.abs() < EXACT_BELOW)?;
         let mut with_three_decimals = ["BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"].into_iter();
         let scale = if with_three_decimals.any(|code| matches_currency(code, sign)) { 1e3 } else { 1e2 };
         Some(Value::Inexact(format!("{} {sign:.8}", (amount * scale).round() / scale).into()))
@@ -71,7 +71,7 @@ impl Workbook {
     pub(crate) fn add_format(&mut self, id: u32, code: &str) {
         if code == "@" || code.eq_ignore_ascii_case("general") {
             self.formats.insert(id, Format::Digits(0));
-        } else if code.len() <= PADDING_MAX && code.bytes().all(|it| it == b'0') {
+        } else if code.len() <= PADDING_MAX && code.bytes().all(|byte| byte == b'0') {
             self.formats.insert(id, Format::Digits(code.len()));
         } else if let Some(sign) = currency::of_format(code).filter(|_| code.contains(['0', '#'])) {
             self.formats.insert(id, Format::Money(sign.into()));
@@ -82,12 +82,10 @@ impl Workbook {
 
     /// Adds a style with this number format. Cells refer to styles by position.
     pub(crate) fn add_style(&mut self, format: u32) -> io::Result<()> {
-        let format = self.formats.get(&format).cloned();
-        self.styles.push(format.unwrap_or(Format::Other));
+        self.styles.push(self.formats.get(&format).cloned().unwrap_or(Format::Other));
         check_cell_count(self.styles.len())
     }
 
-    /// Starts the sheet to which the following cells belong.
     pub(crate) fn add_sheet(&mut self, name: String) -> io::Result<()> {
         if self.sheets.len() == SHEETS_MAX {
             return Err(too_large(&format!("{SHEETS_MAX} sheets")));
@@ -131,7 +129,6 @@ impl Workbook {
     }
 
     pub fn date(&self, days: &str) -> Option<Value> {
-        let text = dates::from_serial(days, self.counts_from_1904, self.step_s)?;
-        Some(Value::Date(text.into()))
+        Some(Value::Date(dates::from_serial(days, self.counts_from_1904, self.step_s)?.into()))
     }
 }

@@ -45,10 +45,12 @@ pub(crate) fn read(file: &[u8], book: &mut Workbook) -> io::Result<()> {
             FILE_PASS => return Err(foreign()),
             DATE_1904 => book.counts_from_1904 = record.u16()? == 1,
             FORMAT => book.add_format(record.u16()?.into(), &record.string()?),
+            // The font's index is in the low half, and the number format's in the high half.
             XF => book.add_style(record.u32()? >> 16)?,
             BOUND_SHEET => {
                 let (offset, [state, kind, length]) = (record.u32()?, record.bytes()?);
-                if state & 3 == 0 && kind == 0 {
+                let is_visible_worksheet = state & 3 == 0 && kind == 0;
+                if is_visible_worksheet {
                     sheets.insert(offset as usize, record.characters(length.into())?);
                 }
             }
@@ -89,7 +91,8 @@ fn read_sheet(rest: &mut &[u8], strings: &[Arc<str>], book: &mut Workbook) -> io
             FORMULA | MUL_RK | RICH_STRING | LABEL_SST | NUMBER | LABEL | BOOL_ERR | RK => {
                 (row, column) = (record.position()?, record.position()?);
                 if kind == FORMULA {
-                    if matches!(record.data.get(2..10), Some([3, .., 0xff, 0xff])) {
+                    let is_empty_string = matches!(record.data.get(2..10), Some([3, .., 0xff, 0xff]));
+                    if is_empty_string {
                         empty_formulas.push((row, column));
                     } else {
                         is_calculated = true;
@@ -142,6 +145,7 @@ fn value(kind: u16, record: &mut Record<'_>, strings: &[Arc<str>], book: &Workbo
             };
             number(if bits & 1 == 0 { value } else { value / 100.0 })
         }
+        // A formula's result ends in 0xffff unless it is a number. Its first byte is then its type.
         _ => match record.bytes::<8>()? {
             [1, _, value, .., 0xff, 0xff] => boolean(value),
             [2, .., 0xff, 0xff] => error(),

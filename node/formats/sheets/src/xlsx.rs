@@ -32,7 +32,7 @@ impl Relationships {
     }
 
     fn path_or<'a>(&'a self, kind: &str, usual: &'a str) -> &'a str {
-        let found = self.0.values().find(|(it, _)| it.ends_with(kind));
+        let found = self.0.values().find(|(other, _)| other.ends_with(kind));
         found.map_or(usual, |(_, path)| path)
     }
 }
@@ -47,9 +47,7 @@ pub(crate) fn read(archive: &mut Archive<'_>, book: &mut Workbook) -> io::Result
     let mut parts = Relationships::read(archive, main)?;
     let (mut sheets, mut is_calculated) = (Vec::new(), false);
     archive.walk(main, |name, tag| {
-        let Tag::Open(tag) = tag else {
-            return Ok(());
-        };
+        let Tag::Open(tag) = tag else { return Ok(()) };
         let is_set = |name| matches!(attribute(tag, name).as_str(), "1" | "true");
         match name {
             "workbookPr" => book.counts_from_1904 |= is_set("date1904"),
@@ -171,9 +169,8 @@ fn read_sheet(
     Ok(())
 }
 
-/// Returns the column and row of an address such as `B7`.
 fn address(text: &str) -> Option<(u32, u32)> {
-    let (letters, digits) = text.split_at(text.find(|it: char| it.is_ascii_digit())?);
+    let (letters, digits) = text.split_at(text.find(|c: char| c.is_ascii_digit())?);
     Some((column_number(letters)?, digits.parse().ok()?))
 }
 
@@ -182,8 +179,8 @@ fn unescape(mut text: &str) -> Arc<str> {
     let mut decoded = String::new();
     while let Some((before, after)) = text.split_once("_x") {
         decoded.push_str(before);
-        let digits = after.get(..5).and_then(|it| it.strip_suffix('_'));
-        let code = digits.and_then(|it| u32::from_str_radix(it, 16).ok());
+        let digits = after.get(..5).and_then(|digits| digits.strip_suffix('_'));
+        let code = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
         if let Some(character) = code.and_then(char::from_u32) {
             decoded.push(character);
             text = &after[5..];

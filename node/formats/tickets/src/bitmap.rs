@@ -1,8 +1,8 @@
 //! Writes a QR code as compressed pixels, for PNG and PDF.
 //!
 //! A module is eight pixels wide, which is one byte. The picture therefore has only two different bytes, and repeats
-//! each row eight times. Saying so directly in the deflate format (RFC 1951) takes 5 µs for a signed code. Letting
-//! `libdeflater` find it out takes 90 µs for a result of that size, and every ticket that is sold needs a picture.
+//! each row eight times. Writing the deflate stream (RFC 1951) by hand takes 5 µs for a signed code. `libdeflater`
+//! takes 90 µs for a result of that size, and every ticket that is sold needs a picture.
 
 use std::sync::{LazyLock, Mutex};
 
@@ -10,7 +10,7 @@ use onsale_units::qr::Matrix;
 
 use crate::cache::{Cache, cached};
 
-/// An email needs each picture twice within a moment.
+/// An email needs each picture twice in quick succession.
 const CACHED_MAX: usize = 200;
 /// The light margin that scanners need around a QR code, in modules.
 const QUIET_ZONE: usize = 4;
@@ -55,7 +55,7 @@ impl Bitmap {
     }
 }
 
-/// One block with these Huffman codes:
+/// A zlib stream of one deflate block, with these Huffman codes:
 ///
 /// | symbol | code |
 /// |---|---|
@@ -68,25 +68,29 @@ struct Stream {
     pending: u64,
     pending_bits: u32,
     /// The two sums of Adler-32. The largest picture does not overflow them.
-    sums: (u64, u64),
+    adler_low: u64,
+    adler_high: u64,
 }
 
 impl Stream {
     fn new() -> Stream {
-        // The header lists the lengths of the codes with these symbols, of three bits each. 18 is a run of zeros.
+        const ZLIB_HEADER: [u8; 2] = [0x78, 0x01];
+        // The block's header lists the code lengths with these symbols, of three bits each. 18 is a run of zeros.
         const USED: [usize; 8] = [0, 1, 2, 4, 6, 7, 17, 18];
-        let mut stream = Stream { bytes: Vec::with_capacity(1_024), pending: 0, pending_bits: 0, sums: (1, 0) };
-        stream.bytes.extend([0x78, 0x01]);
-        // The last block, its own codes, and the sizes of the three alphabets.
+        let mut stream =
+            Stream { bytes: Vec::with_capacity(1_024), pending: 0, pending_bits: 0, adler_low: 1, adler_high: 0 };
+        stream.bytes.extend(ZLIB_HEADER);
+        // The fields BFINAL, BTYPE (dynamic codes), HLIT, HDIST and HCLEN of section 3.2.7.
         for (value, bits) in [(1, 1), (2, 2), (286 - 257, 5), (16 - 1, 5), (18 - 4, 4)] {
             stream.number(value, bits);
         }
         for symbol in [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1] {
             stream.number(if USED.contains(&symbol) { 3 } else { 0 }, 3);
         }
+        // The code lengths of the table above, in the order of their symbols.
         for (symbol, count) in [(2, 1), (18, 2), (1, 1), (6, 1), (7, 28), (6, 1), (4, 16)] {
             for _ in 0..count {
-                stream.code(USED.partition_point(|it| *it < symbol), 3);
+                stream.code(USED.partition_point(|used| *used < symbol), 3);
                 if symbol == 18 {
                     stream.number(127 - 11, 7);
                 }
@@ -95,7 +99,7 @@ impl Stream {
         stream
     }
 
-    /// Writes a row, and copies of it.
+    /// Writes a row as literals, and then repeats it by back-references until there are `count` rows.
     fn rows(&mut self, row: &[u8], count: usize) {
         let (mut sum, mut weighted) = (0, 0);
         for bytes in row.chunks(16) {
@@ -109,8 +113,8 @@ impl Stream {
             self.number(codes, bits);
         }
         for _ in 0..count {
-            self.sums.1 += self.sums.0 * row.len() as u64 + weighted;
-            self.sums.0 += sum;
+            self.adler_high += self.adler_low * row.len() as u64 + weighted;
+            self.adler_low += sum;
         }
         let mut left = (count - 1) * row.len();
         while left > 0 {
@@ -150,7 +154,7 @@ impl Stream {
     fn finish(mut self) -> Vec<u8> {
         self.code(0b11_0000, 6);
         self.bytes.extend(&self.pending.to_le_bytes()[..self.pending_bits.div_ceil(8) as usize]);
-        for sum in [self.sums.1, self.sums.0] {
+        for sum in [self.adler_high, self.adler_low] {
             self.bytes.extend(((sum % ADLER_MODULUS) as u16).to_be_bytes());
         }
         self.bytes

@@ -8,7 +8,7 @@ pub type Cache<K, V> = LazyLock<Mutex<HashMap<K, V>>>;
 
 /// Never waits for the lock, because a thread with a low priority may hold it.
 pub fn cached<K: Eq + Hash, V: Clone>(cache: &Cache<K, V>, max: usize, key: K, compute: impl FnOnce() -> V) -> V {
-    if let Some(value) = cache.try_lock().ok().and_then(|it| it.get(&key).cloned()) {
+    if let Some(value) = cache.try_lock().ok().and_then(|entries| entries.get(&key).cloned()) {
         return value;
     }
     let value = compute();

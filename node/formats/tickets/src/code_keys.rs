@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::VerifyingKey;
+use onsale_core::ids::SaleId;
 
 use crate::bundle::Kit;
 use crate::rotating::{self, Rotating};
@@ -10,7 +11,7 @@ use crate::{CodeError, VerifiedCode, keyboard, signed};
 
 #[derive(Clone)]
 pub struct CodeKeys {
-    pub(crate) event_id: u64,
+    pub(crate) event_id: SaleId,
     pub(crate) public: VerifyingKey,
     pub(crate) rotating: [u8; 32],
 }
@@ -72,7 +73,7 @@ impl CodeKeys {
         let payload = signed::verify(code, &[self.public])?;
         // The payload has pretix's field names: `subevent` is the event, `seed` the ticket's ID, and `item` its type
         // plus 1.
-        if payload.subevent != self.event_id as i64 {
+        if payload.subevent != self.event_id.0 as i64 {
             return Err(CodeError::AnotherEvent);
         }
         Ok(VerifiedCode {

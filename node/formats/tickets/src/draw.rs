@@ -15,6 +15,10 @@ const SIZE: u32 = 240;
 
 /// The first bytes of every PNG file.
 pub(crate) const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
+/// The pixel formats of PNG, as a bit depth and a colour type.
+const GREY_1_BIT: [u8; 2] = [1, 0];
+pub(crate) const GREY_8_BIT: [u8; 2] = [8, 0];
+pub(crate) const RGB_8_BIT: [u8; 2] = [8, 2];
 
 /// Draws a code as a QR code in SVG. Returns `None` if it is too long for one.
 pub fn svg(code: &str) -> Option<String> {
@@ -26,32 +30,27 @@ pub fn svg(code: &str) -> Option<String> {
 /// Draws a code as a QR code in PNG, with eight pixels to a module. Returns `None` if it is too long for one.
 pub fn png(code: &str) -> Option<Vec<u8>> {
     let Bitmap { side, compressed } = Bitmap::of_code(code)?;
-    Some(png_file(side, side, [1, 0], compressed))
+    Some(png_file(side, side, GREY_1_BIT, compressed))
 }
 
-/// Encodes a square greyscale PNG from rows that each start with their filter type.
-pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
-    encode_png((side, side), [bit_depth, 0], rows)
-}
-
-/// Encodes a PNG whose `format` is the bit depth and the colour type.
-pub(crate) fn encode_png(size: (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<u8> {
-    png_file(size.0, size.1, format, zlib(rows))
-}
-
-fn png_file(width: u32, height: u32, format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
+/// Returns a PNG file. `compressed` is the zlib stream of the rows, each of which starts with its filter type.
+pub(crate) fn png_file(width: u32, height: u32, format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
     // The zeros select standard compression and filtering, and no interlacing.
     let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &format, &[0; 3]].concat();
     let mut png = PNG_SIGNATURE.to_vec();
     for (kind, content) in [(b"IHDR", header), (b"IDAT", compressed), (b"IEND", Vec::new())] {
-        let chunk = [&kind[..], &content].concat();
-        let mut crc = Crc::new();
-        crc.update(&chunk);
-        png.extend((content.len() as u32).to_be_bytes());
-        png.extend(chunk);
-        png.extend(crc.sum().to_be_bytes());
+        push_png_chunk(&mut png, kind, &content);
     }
     png
+}
+
+pub(crate) fn push_png_chunk(png: &mut Vec<u8>, kind: &[u8; 4], content: &[u8]) {
+    let chunk = [&kind[..], content].concat();
+    let mut crc = Crc::new();
+    crc.update(&chunk);
+    png.extend((content.len() as u32).to_be_bytes());
+    png.extend(chunk);
+    png.extend(crc.sum().to_be_bytes());
 }
 
 pub(crate) fn zlib(bytes: &[u8]) -> Vec<u8> {

@@ -34,7 +34,7 @@ impl TicketId {
 
     /// Returns whether the fingerprint matches this order.
     pub fn matches_order(&self, order: onsale_core::ids::OrderId) -> bool {
-        u128::from(self.fingerprint) == order.0 & FINGERPRINT_MASK
+        self.fingerprint == TicketId::fingerprint(order)
     }
 
     /// Reads a number as people type it: `1042-3`, `1042/3`, `1042 3`.
@@ -75,7 +75,6 @@ impl FromStr for TicketId {
                 fingerprint: u32::from_str_radix(parts.next()?, 16).ok()?,
             })
         };
-        let id: Option<TicketId> = parse();
-        id.filter(|id| id.to_string() == text).ok_or(())
+        parse().filter(|id| id.to_string() == text).ok_or(())
     }
 }

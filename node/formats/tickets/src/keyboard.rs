@@ -1,12 +1,12 @@
 //! Recovers a code from the text that a barcode reader typed with Caps Lock on, or under another keyboard layout.
 //!
 //! A reader presses the keys of a US keyboard. Only the resulting text is known here, so each layout needs a table. A
-//! guess is safe only for a code that proves itself, and so imported barcodes are never guessed.
+//! guess is safe only for a code that can be verified, so imported barcodes are never guessed.
 
 /// The characters of ticket codes.
 const US: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1234567890-=+/.";
 
-/// What the keys of those characters type.
+/// What the keys of those characters type under each layout.
 const LAYOUTS: [&str; 6] = [
     US,
     // German, French and Russian.
@@ -40,16 +40,16 @@ pub(crate) fn readings(text: &str) -> Vec<String> {
 /// Returns the season code that was typed as this text, or else the text.
 pub fn recover_season_code(text: &str) -> String {
     let is_code = |code: &str| {
-        onsale_domain::packages::seasons::card::is_code(code) && code.bytes().skip(1).all(|it| it.is_ascii_hexdigit())
+        onsale_domain::packages::seasons::card::is_code(code)
+            && code.bytes().skip(1).all(|byte| byte.is_ascii_hexdigit())
     };
     if is_code(text.trim()) {
         return text.to_owned();
     }
-    let code = readings(text.trim()).into_iter().find(|it| is_code(it));
+    let code = readings(text.trim()).into_iter().find(|reading| is_code(reading));
     code.unwrap_or_else(|| text.to_owned())
 }
 
-/// Returns `None` if no code is typed like this under the layout.
 fn read(text: &str, layout: &str) -> Option<String> {
     let key = |typed| translate(typed, layout, US);
     let mut code = String::new();
@@ -72,11 +72,11 @@ fn read(text: &str, layout: &str) -> Option<String> {
 fn split_accent(typed: char) -> Option<(char, char)> {
     let acute = translate(typed, "áćéǵíḱĺḿńóṕŕśúẃýźÁĆÉǴÍḰĹḾŃÓṔŔŚÚẂÝŹ", "acegiklmnoprsuwyzACEGIKLMNOPRSUWYZ");
     let grave = translate(typed, "àèìǹòùẁỳÀÈÌǸÒÙẀỲ", "aeinouwyAEINOUWY");
-    acute.map(|it| ('´', it)).or(grave.map(|it| ('`', it)))
+    acute.map(|letter| ('´', letter)).or(grave.map(|letter| ('`', letter)))
 }
 
 fn translate(character: char, from: &str, to: &str) -> Option<char> {
-    to.chars().nth(from.chars().position(|it| it == character)?)
+    to.chars().nth(from.chars().position(|other| other == character)?)
 }
 
 fn invert_case(character: char) -> char {
@@ -91,6 +91,8 @@ fn invert_case(character: char) -> char {
 
 #[cfg(test)]
 mod tests {
+    use onsale_core::ids::SaleId;
+
     use super::*;
     use crate::{CodeError, EventKey, TicketId};
 
@@ -109,7 +111,7 @@ mod tests {
 
     #[test]
     fn codes_are_verified_under_every_layout() {
-        let (event, other) = (EventKey::new(7, [7; 32]), EventKey::new(7, [8; 32]));
+        let (event, other) = (EventKey::new(SaleId(7), [7; 32]), EventKey::new(SaleId(7), [8; 32]));
         // Their static codes have each length of padding.
         for id in ["1-1-0-9f3a21", "16-1-0-9f3a21", "168-1-0-9f3a21"] {
             let ticket: TicketId = id.parse().unwrap();

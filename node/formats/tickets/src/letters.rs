@@ -8,13 +8,13 @@ pub(crate) fn letter(value: u16) -> char {
     char::from(ALPHABET[usize::from(value % 20)])
 }
 
-/// Writes a value as three letters.
 pub(crate) fn spell_ending(value: u16) -> String {
     [value / 400, value / 20, value].into_iter().map(letter).collect()
 }
 
-/// The inverse of `spell_ending`.
 pub(crate) fn read_ending(letters: &str) -> Option<u16> {
     let letters: [u8; 3] = letters.as_bytes().try_into().ok()?;
-    letters.iter().try_fold(0, |value, letter| Some(value * 20 + ALPHABET.iter().position(|it| it == letter)? as u16))
+    letters
+        .iter()
+        .try_fold(0, |value, letter| Some(value * 20 + ALPHABET.iter().position(|known| known == letter)? as u16))
 }

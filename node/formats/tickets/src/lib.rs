@@ -38,13 +38,14 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use derived::Derived;
+use onsale_core::ids::SaleId;
 use onsale_units::{Message, message};
 use rotating::Rotating;
 
 /// The secret from which all of an event's ticket codes are derived.
 #[derive(Clone)]
 pub struct EventKey {
-    event_id: u64,
+    event_id: SaleId,
     secret: [u8; 32],
     derived: OnceLock<Arc<Derived>>,
 }
@@ -85,11 +86,11 @@ impl From<CodeError> for Message {
 }
 
 impl EventKey {
-    pub fn new(event_id: u64, secret: [u8; 32]) -> EventKey {
+    pub fn new(event_id: SaleId, secret: [u8; 32]) -> EventKey {
         EventKey { event_id, secret, derived: OnceLock::new() }
     }
 
-    pub fn event_id(&self) -> u64 {
+    pub fn event_id(&self) -> SaleId {
         self.event_id
     }
 
@@ -108,7 +109,7 @@ impl EventKey {
         let payload = signed::Payload {
             seed: ticket.to_string(),
             item: i64::from(kind) + 1,
-            subevent: self.event_id as i64,
+            subevent: self.event_id.0 as i64,
             ..signed::Payload::default()
         };
         self.derived().sign(&payload)

@@ -5,7 +5,7 @@
 //! the calculation must never change.
 
 use onsale_core::check_in::Reason;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
 use onsale_domain::orders::ticket_numbers::{NUMBER_ENDINGS, NumberEnding};
@@ -21,7 +21,7 @@ const TYPED_BYTES_MAX: usize = 200;
 
 impl TicketId {
     /// Returns the number to show to the ticket's holder. It is valid for this event and order only.
-    pub fn current_number(event_id: u64, number: TicketNumber, order: OrderId, ending: NumberEnding) -> String {
+    pub fn current_number(event_id: SaleId, number: TicketNumber, order: OrderId, ending: NumberEnding) -> String {
         let letters = check_letters(event_id, number, TicketId::fingerprint(order))(ending);
         format!("{}-{letters}", TicketId::short(number))
     }
@@ -29,7 +29,7 @@ impl TicketId {
     /// Reads a number in any letter case and width. Older tickets and programs give it without check letters.
     ///
     /// This checks only the first two letters. Before admitting the ticket, call [`TicketId::find`].
-    pub fn parse_display_number(event_id: u64, text: &str) -> Result<TicketNumber, CodeError> {
+    pub fn parse_display_number(event_id: SaleId, text: &str) -> Result<TicketNumber, CodeError> {
         let (number, letters) = split(text).ok_or(CodeError::NoNumber)?;
         if letters.is_empty() || letters.starts_with(&event_letters(event_id, number)) {
             Ok(number)
@@ -42,19 +42,20 @@ impl TicketId {
     /// `endings` begin with the current one.
     fn is_current_number(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         text: &str,
         endings: impl IntoIterator<Item = NumberEnding>,
     ) -> Option<bool> {
         let (number, typed) = split(text).filter(|(number, _)| *number == self.number)?;
         let letters = check_letters(event_id, number, self.fingerprint);
-        Some(endings.into_iter().position(|it| typed.is_empty() || typed == letters(it))? == 0)
+        let position = endings.into_iter().position(|ending| typed.is_empty() || typed == letters(ending))?;
+        Some(position == 0)
     }
 
     /// Returns a refusal unless a text is this ticket's current number. `endings` begin with the current one.
     pub fn number_refusal(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         text: &str,
         endings: impl IntoIterator<Item = NumberEnding>,
     ) -> Option<Verdict> {
@@ -72,17 +73,18 @@ impl TicketId {
     }
 
     /// Reads a ticket's ID or current number, if it belongs to an order of the sale.
-    pub fn find(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
+    pub fn find(sale: &Sale, event_id: SaleId, text: &str) -> Option<TicketNumber> {
         let (number, is_current) = Self::look_up(sale, event_id, text)?;
         is_current.then_some(number)
     }
 
     /// Reads a ticket's ID or any number that it has had, so the result must not admit anybody.
-    pub fn find_any(sale: &Sale, event_id: u64, text: &str) -> Option<TicketNumber> {
+    pub fn find_any(sale: &Sale, event_id: SaleId, text: &str) -> Option<TicketNumber> {
         Some(Self::look_up(sale, event_id, text)?.0)
     }
 
-    fn look_up(sale: &Sale, event_id: u64, text: &str) -> Option<(TicketNumber, bool)> {
+    /// Returns the ticket that a text identifies, and whether the text is its ID or current number.
+    fn look_up(sale: &Sale, event_id: SaleId, text: &str) -> Option<(TicketNumber, bool)> {
         if let Ok(id) = text.parse::<TicketId>() {
             return id.matches_order(sale.nth_order(id.number.order)?).then_some((id.number, true));
         }
@@ -105,17 +107,18 @@ fn split(text: &str) -> Option<(TicketNumber, String)> {
     [0, LETTERS].contains(&letters.len()).then_some((number, letters))
 }
 
-fn event_letters(event_id: u64, number: TicketNumber) -> String {
+fn event_letters(event_id: SaleId, number: TicketNumber) -> String {
     let hash = Sha256::digest(format!("{event_id}:{}", TicketId::short(number)));
-    hash.iter().take(EVENT_LETTERS).map(|it| letter((*it).into())).collect()
+    hash.iter().take(EVENT_LETTERS).map(|byte| letter((*byte).into())).collect()
 }
 
 /// Returns the five letters for each ending.
-fn check_letters(event_id: u64, number: TicketNumber, fingerprint: u32) -> impl Fn(NumberEnding) -> String {
+fn check_letters(event_id: SaleId, number: TicketNumber, fingerprint: u32) -> impl Fn(NumberEnding) -> String {
     let start = event_letters(event_id, number);
     let order_hash = Sha256::digest(format!("{event_id}:{}:{fingerprint:06x}", TicketId::short(number)));
     let [a, b, c, step] = [0, 1, 2, 3].map(|at| usize::from(order_hash[at]));
-    // The step shares no factor with `NUMBER_ENDINGS`, so public letters repeat only after that many generations.
+    // A public ending is `first + step * generation`, where `first` has three digits in base 20. The step shares no
+    // factor with `NUMBER_ENDINGS`, so the letters repeat only after that many generations.
     let (first, step) = (a % 20 * 400 + b % 20 * 20 + c % 20, 421 + 10 * step);
     move |ending| {
         let value = match ending {
@@ -150,26 +153,26 @@ mod tests {
 
     #[test]
     fn number_is_read_as_people_type_it() {
-        let typed = TicketId::current_number(7, NUMBER, OrderId(0x9f_3a21), public(0));
+        let typed = TicketId::current_number(SaleId(7), NUMBER, OrderId(0x9f_3a21), public(0));
         assert_eq!(typed, "1042-3-ZLRDD");
         for text in ["1042-3-ZLRDD", " #1042 3 zlrdd\n", "1042/3zlrdd", "１０４２－３—ZLRDD", "1042-3"] {
-            assert_eq!(TicketId::parse_display_number(7, text), Ok(NUMBER), "{text}");
+            assert_eq!(TicketId::parse_display_number(SaleId(7), text), Ok(NUMBER), "{text}");
         }
         for text in ["", "ZLRDD", "1042-ZLRDD", "1042-3-B", "1042-3-4", "0-1"] {
-            let result = TicketId::parse_display_number(7, text);
+            let result = TicketId::parse_display_number(SaleId(7), text);
             assert_eq!(result, Err(CodeError::NoNumber), "{text}");
         }
     }
 
     #[test]
     fn every_generation_has_its_own_number_and_only_the_last_admits() {
-        let number = |it| TicketId::current_number(7, NUMBER, OrderId(0x9f_3a21), public(it));
+        let number = |it| TicketId::current_number(SaleId(7), NUMBER, OrderId(0x9f_3a21), public(it));
         assert_eq!(number(1), "1042-3-ZLSZR");
         let all = std::collections::BTreeSet::from_iter((0..8_000).map(number));
         assert_eq!(all.len(), usize::from(NUMBER_ENDINGS));
         let id: TicketId = "1042-3-2-9f3a21".parse().unwrap();
         assert_eq!(
-            [0, 1, 2, 3].map(|it| id.is_current_number(7, &number(it), [2, 1, 0].map(public))),
+            [0, 1, 2, 3].map(|it| id.is_current_number(SaleId(7), &number(it), [2, 1, 0].map(public))),
             [Some(false), Some(false), Some(true), None]
         );
     }
@@ -178,12 +181,12 @@ mod tests {
     fn number_of_another_event_or_order_or_with_a_wrong_digit_is_refused() {
         let id: TicketId = "1042-3-4-9f3a21".parse().unwrap();
         let matches = |id: TicketId, event_id, text| id.is_current_number(event_id, text, [public(0)]).is_some();
-        assert!(matches(id, 7, "1042 3 zlrdd") && matches(id, 7, "1042-3"));
-        assert!(!matches(TicketId { fingerprint: 1, ..id }, 7, "1042-3-ZLRDD"));
+        assert!(matches(id, SaleId(7), "1042 3 zlrdd") && matches(id, SaleId(7), "1042-3"));
+        assert!(!matches(TicketId { fingerprint: 1, ..id }, SaleId(7), "1042-3-ZLRDD"));
         for event_id in 8..400 {
-            assert!(!matches(id, event_id, "1042-3-ZLRDD"));
+            assert!(!matches(id, SaleId(event_id), "1042-3-ZLRDD"));
         }
-        let mistyped = TicketId::parse_display_number(7, "1024-3-ZLRDD");
+        let mistyped = TicketId::parse_display_number(SaleId(7), "1024-3-ZLRDD");
         assert_eq!(mistyped, Err(CodeError::WrongNumber));
     }
 }

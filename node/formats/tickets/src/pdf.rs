@@ -30,6 +30,7 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, Mutex};
 
+use onsale_core::ids::SaleId;
 use onsale_units::color::Brand;
 use onsale_units::lock;
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
@@ -47,7 +48,7 @@ use crate::cache::{Cache, cached};
 use crate::draw::zlib;
 
 const COMPACT: Settings = Settings { pretty: false };
-const CACHED_ENDINGS_MAX: usize = 32;
+const CACHED_FOOTERS_MAX: usize = 32;
 const CACHED_LOGOS_MAX: usize = 32;
 
 /// The tickets of one order.
@@ -95,15 +96,15 @@ impl Printer {
     }
 
     /// Returns whether the fonts have every character of a text. If not, it remembers the script and the event.
-    pub fn can_print(&self, text: &str, event_id: Option<u64>) -> bool {
+    pub fn can_print(&self, text: &str, event_id: Option<SaleId>) -> bool {
         if text.is_ascii() {
             return true;
         }
         self.fonts.refresh(fonts::LISTING_AGE_MAX);
-        let is_lost = |it: &char| !glyphs::is_invisible(*it) && fallback::loses(*it) && !self.fonts.has(*it);
+        let is_lost = |c: &char| !glyphs::is_invisible(*c) && fallback::loses(*c) && !self.fonts.has(*c);
         let lost = text::clean(text).chars().find(is_lost);
         // The caller will leave the text out, which staff should know as well.
-        lost.inspect(|it| self.missing.record(*it, event_id)).is_none()
+        lost.inspect(|c| self.missing.record(*c, event_id)).is_none()
     }
 
     /// Returns the names of the scripts that PDFs needed recently, and that still have no font. It reads directories.
@@ -112,7 +113,7 @@ impl Printer {
     }
 
     /// Returns the latest events that have needed one of the `missing_scripts`.
-    pub fn events_without_font(&self) -> Vec<u64> {
+    pub fn events_without_font(&self) -> Vec<SaleId> {
         self.missing.events()
     }
 
@@ -126,8 +127,8 @@ impl Printer {
     pub fn print(&self, document: &Document<'_>, brand: Brand) -> Vec<u8> {
         let logo = document.logo.and_then(|file| self.logo(file));
         let logo = logo.as_deref();
-        let title = document.tickets.first().map(|it| format!("{}, {}", it.title, it.when));
-        let title = title.as_deref().map(|it| it.trim_end_matches(", "));
+        let title = document.tickets.first().map(|ticket| format!("{}, {}", ticket.title, ticket.when));
+        let title = title.as_deref().map(|title| title.trim_end_matches(", "));
         self.render(document, title, logo, &|at, glyphs| {
             Some(page::draw(document, document.tickets.get(at)?, brand, logo, glyphs))
         })
@@ -143,8 +144,8 @@ impl Printer {
     }
 
     pub fn print_invoice(&self, content: &Invoice) -> Vec<u8> {
-        let document =
-            Document { language: &content.language, organiser: &content.parties[0][1], ..Document::default() };
+        let [[_, seller, _], _] = &content.parties;
+        let document = Document { language: &content.language, organiser: seller, ..Document::default() };
         self.render(&document, Some(&content.title), None, &|at, glyphs| invoice::draw(content, at, glyphs))
     }
 
@@ -155,7 +156,7 @@ impl Printer {
             let pdf = write(document, title, &mut glyphs, logo, draw);
             (pdf, glyphs.missing)
         };
-        // Any installed file meets any typed name here. If a font library panics, the buyer still gets a ticket.
+        // Any installed font may meet any name that a buyer types. If a font library panics, fall back to Helvetica.
         let (pdf, missing) =
             catch_unwind(AssertUnwindSafe(|| attempt(&self.fonts))).unwrap_or_else(|_| attempt(&Fonts::default()));
         for character in missing {
@@ -203,11 +204,11 @@ fn write(
     logo: Option<&Logo>,
     draw: DrawPage<'_>,
 ) -> Vec<u8> {
-    static ENDINGS: Cache<Vec<u8>, Vec<u8>> = LazyLock::new(Mutex::default);
+    static FOOTERS: Cache<Vec<u8>, Vec<u8>> = LazyLock::new(Mutex::default);
     let (mut pdf, mut next) = (Pdf::with_settings_and_capacity(COMPACT, 16 << 10), Ref::new(1));
     let [catalog, tree, font_list] = [(); 3].map(|()| next.bump());
     let logo = logo.map(|logo| (page::LOGO, logo.embed(&mut pdf, &mut next)));
-    let (mut pages, mut ending, mut ending_id) = (Vec::new(), Vec::new(), None);
+    let (mut pages, mut footer, mut footer_id) = (Vec::new(), Vec::new(), None);
     while let Some(sheet) = draw(pages.len(), glyphs) {
         let id = next.bump();
         let mut stream = |bytes: &[u8]| {
@@ -216,17 +217,18 @@ fn write(
             id
         };
         let content = stream(&zlib(&sheet.content));
-        if sheet.ending != ending {
-            ending = sheet.ending;
-            let compressed = cached(&ENDINGS, CACHED_ENDINGS_MAX, ending.clone(), || zlib(&ending));
-            ending_id = Some(stream(&compressed));
+        if sheet.footer != footer {
+            footer = sheet.footer;
+            let compressed = cached(&FOOTERS, CACHED_FOOTERS_MAX, footer.clone(), || zlib(&footer));
+            footer_id = Some(stream(&compressed));
         }
         let codes = sheet.codes.iter().enumerate();
-        let codes = Vec::from_iter(codes.map(|(at, it)| (page::code_name(at), embed_code(it, &mut pdf, &mut next))));
+        let codes =
+            Vec::from_iter(codes.map(|(at, code)| (page::code_name(at), embed_code(code, &mut pdf, &mut next))));
         pdf.page(id)
             .parent(tree)
             .media_box(Rect::new(0.0, 0.0, page::WIDTH, page::HEIGHT))
-            .contents_array([content].into_iter().chain(ending_id))
+            .contents_array([content].into_iter().chain(footer_id))
             .resources()
             .pair(Name(b"Font"), font_list)
             .insert(Name(b"XObject"))

@@ -80,8 +80,10 @@ impl Orientation {
             .read_from_container(&mut Cursor::new(file))
             .or_else(|error| error.distill_partial_result(drop));
         let value =
-            metadata.ok().and_then(|it| it.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0));
-        value.filter(|it| (1..=8).contains(it) && !file.starts_with(b"RIFF")).map_or(Orientation::UPRIGHT, Orientation)
+            metadata.ok().and_then(|data| data.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0));
+        value
+            .filter(|code| (1..=8).contains(code) && !file.starts_with(b"RIFF"))
+            .map_or(Orientation::UPRIGHT, Orientation)
     }
 
     /// Returns EXIF data with nothing else, unless the picture is upright.

@@ -2,15 +2,14 @@
 //!
 //! Only the parts that affect its appearance are copied. Of the EXIF data, that is the orientation.
 
-use flate2::Crc;
-
+use crate::draw::push_png_chunk;
 use crate::picture::{Orientation, PictureError};
 
 /// Returns a PNG, JPEG or WebP file without its metadata, and without anything after its end.
 pub fn without_metadata(file: &[u8]) -> Result<Vec<u8>, PictureError> {
     let exif = Orientation::of(file).exif();
     let clean = match file {
-        [0x89, b'P', b'N', b'G', ..] => png(file, exif.as_deref()),
+        [0x89, b'P', b'N', b'G', ..] => png(file, &PNG_CHUNKS, exif.as_deref()),
         [0xff, 0xd8, ..] => jpeg(file, exif.as_deref()),
         [b'R', b'I', b'F', b'F', ..] => webp(file),
         _ => return Err(PictureError::UnsupportedType),
@@ -18,11 +17,13 @@ pub fn without_metadata(file: &[u8]) -> Result<Vec<u8>, PictureError> {
     clean.ok_or(PictureError::Damaged)
 }
 
-fn png(file: &[u8], exif: Option<&[u8]>) -> Option<Vec<u8>> {
-    const KEPT: [&[u8]; 17] = [
-        b"IHDR", b"PLTE", b"IDAT", b"IEND", b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"sBIT", b"bKGD",
-        b"pHYs", b"acTL", b"fcTL", b"fdAT", b"CgBI",
-    ];
+const PNG_CHUNKS: [&[u8]; 17] = [
+    b"IHDR", b"PLTE", b"IDAT", b"IEND", b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"sBIT", b"bKGD",
+    b"pHYs", b"acTL", b"fcTL", b"fdAT", b"CgBI",
+];
+
+/// Copies the chunks of the `kept` types, and adds `exif` after the header.
+pub(crate) fn png(file: &[u8], kept: &[&[u8]], exif: Option<&[u8]>) -> Option<Vec<u8>> {
     let (signature, mut rest) = file.split_at_checked(8)?;
     let mut clean = signature.to_vec();
     loop {
@@ -30,23 +31,21 @@ fn png(file: &[u8], exif: Option<&[u8]>) -> Option<Vec<u8>> {
         let length = u32::from_be_bytes(*rest.first_chunk()?) as usize;
         let chunk = rest.split_off(..length.checked_add(12)?)?;
         let kind = &chunk[4..8];
-        if KEPT.contains(&kind) {
+        if kept.contains(&kind) {
             clean.extend_from_slice(chunk);
         }
         if kind == b"IEND" {
             return Some(clean);
         }
         if let Some(exif) = exif.filter(|_| kind == b"IHDR") {
-            let (body, mut crc) = ([b"eXIf".as_slice(), exif].concat(), Crc::new());
-            crc.update(&body);
-            clean.extend((exif.len() as u32).to_be_bytes());
-            clean.extend(body);
-            clean.extend(crc.sum().to_be_bytes());
+            push_png_chunk(&mut clean, b"eXIf", exif);
         }
     }
 }
 
 fn jpeg(file: &[u8], mut exif: Option<&[u8]>) -> Option<Vec<u8>> {
+    const END_OF_IMAGE: u8 = 0xd9;
+    const APP1_EXIF: u8 = 0xe1;
     let (start, mut rest) = file.split_at_checked(2)?;
     let mut clean = start.to_vec();
     loop {
@@ -55,14 +54,14 @@ fn jpeg(file: &[u8], mut exif: Option<&[u8]>) -> Option<Vec<u8>> {
         let data = rest.windows(2).position(is_marker)?;
         clean.extend_from_slice(rest.split_off(..data)?);
         let marker = rest[1];
-        if marker == 0xd9 {
+        if marker == END_OF_IMAGE {
             clean.extend([0xff, marker]);
             return Some(clean);
         }
         let length = usize::from(u16::from_be_bytes(*rest[2..].first_chunk()?));
         let segment = rest.split_off(..length + 2)?;
         let content = segment.get(4..)?;
-        if marker == 0xe1
+        if marker == APP1_EXIF
             && let Some(exif) = exif.take()
         {
             clean.extend([0xff, marker, 0, exif.len() as u8 + 8]);

@@ -53,6 +53,7 @@ pub fn password(key: &[u8], counter: u64, digits: u32) -> String {
     };
     mac.update(&counter.to_be_bytes());
     let hash = mac.finalize().into_bytes();
+    // The RFC's dynamic truncation.
     let at = usize::from(hash[19] & 15);
     let word = u32::from_be_bytes([hash[at], hash[at + 1], hash[at + 2], hash[at + 3]]);
     let value = (word & 0x7fff_ffff) % 10_u32.pow(digits);

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use onsale_core::check_in::{CheckInPolicy, Scan, normalize_name};
+use onsale_core::ids::SaleId;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::administration::import::barcode_key;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
@@ -86,17 +87,16 @@ impl Scanner {
         Some(scanner)
     }
 
-    pub fn event_id(&self) -> u64 {
+    pub fn event_id(&self) -> SaleId {
         self.keys.event_id
     }
 
     /// Returns a refusal unless a typed number is the current one of the ticket that was found.
     pub fn number_refusal(&self, typed: &str, found: &Verdict) -> Option<Verdict> {
         let id: TicketId = found.ticket.parse().ok()?;
-        let generation = self.number_generations.get(&TicketId::short(id.number));
-        let generation = generation.copied().unwrap_or(0);
-        let keyed = self.tickets.get(&id.number).map_or(&[][..], |it| &it.number_endings[..]);
-        let keyed = keyed.iter().map_while(|it| read_ending(it)).map(|value| NumberEnding::Keyed { value });
+        let generation = self.number_generations.get(&TicketId::short(id.number)).copied().unwrap_or(0);
+        let keyed = self.tickets.get(&id.number).map_or(&[][..], |ticket| &ticket.number_endings[..]);
+        let keyed = keyed.iter().map_while(|letters| read_ending(letters)).map(|value| NumberEnding::Keyed { value });
         // If the ticket has a keyed ending, that comes first, and so no public one admits.
         let public = (0..=generation).rev().map(|generation| NumberEnding::Public { generation });
         id.number_refusal(self.event_id(), typed, keyed.chain(public)).or_else(|| TicketId::bare_number_refusal(typed))
@@ -154,10 +154,10 @@ impl Scanner {
     /// bundle does not know. `ticket` is that of a verdict.
     pub fn needs_inspection(&self, ticket: &str) -> bool {
         let listed = ticket.parse::<TicketId>().ok().and_then(|id| self.ticket_for(id));
-        listed.is_some_and(|it| it.section.is_none()) && self.policy.rules.iter().any(|it| !it.sections.is_empty())
+        let lacks_section = listed.is_some_and(|ticket| ticket.section.is_none());
+        lacks_section && self.policy.rules.iter().any(|rule| !rule.sections.is_empty())
     }
 
-    /// Returns the tickets with exactly this holder or medium, if there are any.
     fn find_exact(&self, to_key: fn(String) -> SearchKey, text: &str) -> Option<Vec<Listed>> {
         let mut keys = normal_forms(text).into_iter().map(|text| to_key(normalize_name(&text)));
         let numbers = keys.find_map(|key| self.index.get(&key))?;
@@ -165,14 +165,11 @@ impl Scanner {
         Some(tickets.take(NAME_MATCHES_MAX).cloned().collect())
     }
 
-    /// Returns the tickets whose holder's name matches in any spelling.
     fn find_similar(&self, name: &str) -> Vec<Listed> {
-        let keys = person::keys(name).into_iter().map(SearchKey::Similar);
-        let matches = keys.filter_map(|key| self.index.get(&key));
+        let matches = person::keys(name).into_iter().map(SearchKey::Similar).filter_map(|key| self.index.get(&key));
         let numbers: BTreeSet<_> = matches.flatten().collect();
-        let tickets = numbers.into_iter().filter_map(|it| self.tickets.get(it));
-        let tickets = tickets.filter(|ticket| person::same(name, &ticket.holder));
-        tickets.take(NAME_MATCHES_MAX).cloned().collect()
+        let tickets = numbers.into_iter().filter_map(|number| self.tickets.get(number));
+        tickets.filter(|ticket| person::same(name, &ticket.holder)).take(NAME_MATCHES_MAX).cloned().collect()
     }
 
     /// Returns the ticket for a verified code. The code may prove that it was sold or reissued after the bundle was
@@ -189,15 +186,13 @@ impl Scanner {
 
     /// Records an admitted scan. One that is already in the bundle counts only once.
     pub fn record_scan(&mut self, Passed { ticket, passage }: &Passed) {
-        let Ok(id) = ticket.parse::<TicketId>() else {
-            return;
-        };
+        let Ok(id) = ticket.parse::<TicketId>() else { return };
         if let Some(mut listed) = self.ticket_for(id).filter(|listed| listed.id == *ticket) {
             let earlier: Vec<Scan> = listed.scans.iter().map(Scan::from).collect();
             let passage = Passage { gate: crate::gate_name(&self.policy, &earlier, &Scan::from(passage)), ..*passage };
-            listed.scans.retain(|it| (it.scan_id, &it.gate) != (passage.scan_id, &passage.gate));
+            listed.scans.retain(|scan| (scan.scan_id, &scan.gate) != (passage.scan_id, &passage.gate));
             listed.scans.push(passage);
-            listed.scans.sort_by_key(|it| it.at_ms);
+            listed.scans.sort_by_key(|scan| scan.at_ms);
             self.tickets.insert(id.number, listed);
         }
     }

@@ -47,8 +47,7 @@ pub fn write(payload: &Payload, key: &SigningKey) -> String {
 
 /// Reads a code that one of these keys has signed.
 pub fn read(code: &str, keys: &[[u8; 32]]) -> Result<Payload, CodeError> {
-    let keys = keys.iter().filter_map(|key| VerifyingKey::from_bytes(key).ok());
-    verify(code, &keys.collect::<Vec<_>>())
+    verify(code, &keys.iter().filter_map(|key| VerifyingKey::from_bytes(key).ok()).collect::<Vec<_>>())
 }
 
 pub(super) fn verify(code: &str, keys: &[VerifyingKey]) -> Result<Payload, CodeError> {
@@ -67,7 +66,6 @@ pub(super) fn verify(code: &str, keys: &[VerifyingKey]) -> Result<Payload, CodeE
     }
 }
 
-/// Reads a payload without checking its signature.
 pub(super) fn unverified(code: &str) -> Option<Payload> {
     let reversed: String = code.chars().rev().take(CODE_MAX).collect();
     let bytes = STANDARD.decode(reversed).ok()?;
@@ -77,9 +75,7 @@ pub(super) fn unverified(code: &str) -> Option<Payload> {
 /// Returns the payload and the signature.
 fn parts(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (head, rest) = bytes.split_first_chunk::<5>()?;
-    let [VERSION, a, b, c, d] = *head else {
-        return None;
-    };
+    let [VERSION, a, b, c, d] = *head else { return None };
     let (payload, signature) = rest.split_at_checked(u16::from_be_bytes([a, b]).into())?;
     (signature.len() == usize::from(u16::from_be_bytes([c, d]))).then_some((payload, signature))
 }

@@ -71,9 +71,7 @@ impl Claim {
         let Some((number, is_current)) = sale.read_season_code(text) else {
             return Claim::imported_in(sale, onsale_domain::administration::import::barcode_key(text));
         };
-        let Ok(ticket) = sale.ticket(number) else {
-            return Some(Claim::Number(number));
-        };
+        let Ok(ticket) = sale.ticket(number) else { return Some(Claim::Number(number)) };
         let mut id = TicketId::from(&ticket);
         if !is_current {
             // It stands for an earlier code of the ticket. If there was none, it is not genuine.
@@ -128,15 +126,11 @@ impl Verdict {
     ) -> Verdict {
         let ticket = match (matches, claim) {
             ([ticket], _) => ticket,
-            ([], Claim::Medium(_)) => {
-                return Verdict::refusal(Reason::MediumInvalid, message!("gate.medium"));
-            }
-            ([], _) if was_issued => {
-                return Verdict::refusal(Reason::Canceled, message!("order.gone"));
-            }
+            ([], Claim::Medium(_)) => return Verdict::refusal(Reason::MediumInvalid, message!("gate.medium")),
+            ([], _) if was_issued => return Verdict::refusal(Reason::Canceled, message!("order.gone")),
             ([], _) => return Verdict::refusal(Reason::Invalid, message!("gate.missing")),
             (several, _) => {
-                let ids = several.iter().filter_map(|it| it.id.parse::<TicketId>().ok());
+                let ids = several.iter().filter_map(|ticket| ticket.id.parse::<TicketId>().ok());
                 let numbers: Vec<String> = ids.map(|id| TicketId::short(id.number)).collect();
                 let advice = message!("gate.several", numbers.join(", "));
                 return Verdict::refusal(Reason::Ambiguous, advice);
@@ -182,7 +176,7 @@ fn check_ticket(
     scan.gate = crate::gate_name(policy, &history, &scan);
     let passes = Verdict { passes: true, ..Verdict::default() };
     // A retry of an admitted scan gets the same answer.
-    if history.iter().any(|it| it.is_same(&scan)) {
+    if history.iter().any(|earlier| earlier.is_same(&scan)) {
         return passes;
     }
     if ticket.is_blocked {
@@ -196,8 +190,7 @@ fn check_ticket(
 }
 
 fn any_of(choices: impl Iterator<Item = Message>) -> Message {
-    let joined = choices.reduce(|list, next| message!("gate.or", list, next));
-    joined.unwrap_or_default()
+    choices.reduce(|list, next| message!("gate.or", list, next)).unwrap_or_default()
 }
 
 fn advice(violation: EntryViolation, policy: &CheckInPolicy, history: &[Scan], now_ms: u64) -> Message {
@@ -211,8 +204,7 @@ fn advice(violation: EntryViolation, policy: &CheckInPolicy, history: &[Scan], n
     let entered = last.map_or_else(Message::default, |last| message!("gate.entered", last.gate, duration(last.at_ms)));
     match violation {
         EntryViolation::Door { rule } => {
-            let doors = policy.rules[rule].doors.iter();
-            message!("gate.door", any_of(doors.map(|it| it.as_str().into())))
+            message!("gate.door", any_of(policy.rules[rule].doors.iter().map(|door| door.as_str().into())))
         }
         EntryViolation::ReservedDoor => message!("gate.reserved"),
         EntryViolation::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),

@@ -8,6 +8,7 @@ mod icon;
 
 use std::fmt;
 
+use onsale_core::ids::SaleId;
 use onsale_locale::Language;
 use onsale_units::color::Brand;
 use ring::rand::SystemRandom;
@@ -16,7 +17,7 @@ use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 /// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]
 pub struct PassContent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub event: String,
     pub organiser: String,
     pub venue: String,
@@ -75,7 +76,6 @@ impl PassContent {
         names.find(|name| !name.is_empty()).unwrap_or(&self.event)
     }
 
-    /// Returns the address with the city, unless it already names it.
     fn location(&self) -> String {
         if self.address.contains(&self.city) {
             self.address.clone()
@@ -86,9 +86,9 @@ impl PassContent {
         }
     }
 
-    /// Returns all seats, one per line.
     fn places(&self, style: &Style) -> String {
-        let name = |it: &Seat| style.language.seats(&it.section, &it.row, [it.number.as_str(); 2], style.is_at_table);
+        let name =
+            |seat: &Seat| style.language.seats(&seat.section, &seat.row, [seat.number.as_str(); 2], style.is_at_table);
         Vec::from_iter(self.seats.iter().map(name)).join("\n")
     }
 }
@@ -102,17 +102,14 @@ impl fmt::Display for Seat {
 
 fn rsa_sign(key: &RsaKeyPair, message: &[u8]) -> Option<Vec<u8>> {
     let (rng, mut signature) = (SystemRandom::new(), vec![0; key.public().modulus_len()]);
-    let result = key.sign(&RSA_PKCS1_SHA256, &rng, message, &mut signature);
-    result.is_ok().then_some(signature)
+    key.sign(&RSA_PKCS1_SHA256, &rng, message, &mut signature).is_ok().then_some(signature)
 }
 
-/// Makes a JSON object of those fields whose text is not empty.
 fn json_object<const N: usize>(
     fields: [(&str, &str); N],
     value: impl Fn(&str) -> serde_json::Value,
 ) -> serde_json::Value {
-    let fields = fields.into_iter().filter(|(_, text)| !text.is_empty());
-    fields.map(|(name, text)| (name, value(text))).collect()
+    fields.into_iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (name, value(text))).collect()
 }
 
 #[cfg(test)]
@@ -126,7 +123,7 @@ mod tests {
     fn face(seats: &[[&str; 3]]) -> PassContent {
         let seats = seats.iter().map(|seat| seat.map(String::from));
         PassContent {
-            event_id: 7,
+            event_id: SaleId(7),
             event: "Aida \"<b>\"".into(),
             number: "1-2".into(),
             seats: seats.map(|[section, row, number]| Seat { section, row, number }).collect(),

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use onsale_core::ids::SaleId;
 use onsale_core::ticket::TicketNumber;
 use onsale_tickets::rotating::{fill, password};
 use onsale_tickets::{CodeError, EventKey, TicketId, signed, svg};
@@ -80,7 +81,7 @@ fn ticket(generation: u16) -> TicketId {
 
 #[test]
 fn static_code_is_bound_to_its_ticket_event_and_key() {
-    let event = EventKey::new(EVENT, [7; 32]);
+    let event = EventKey::new(SaleId(EVENT), [7; 32]);
     let code = event.code(ticket(0), 4);
     assert!(code.len() <= 160, "{}", code.len());
     let decoded = event.verify(&format!(" {code}\n"), NOW_MS).unwrap();
@@ -88,16 +89,16 @@ fn static_code_is_bound_to_its_ticket_event_and_key() {
     assert_eq!(ticket(0).to_string(), "1042-3-0-9f3a21");
     assert_ne!(event.code(ticket(1), 4), code, "a reissue changes the code");
 
-    let other_event = EventKey::new(EVENT + 1, [7; 32]);
+    let other_event = EventKey::new(SaleId(EVENT + 1), [7; 32]);
     assert_eq!(other_event.verify(&code, NOW_MS), Err(CodeError::AnotherEvent));
-    let other_key = EventKey::new(EVENT, [8; 32]);
+    let other_key = EventKey::new(SaleId(EVENT), [8; 32]);
     assert_eq!(other_key.verify(&code, NOW_MS), Err(CodeError::Forged));
     assert!(svg(&code).is_some_and(|image| image.contains("<svg")));
 }
 
 #[test]
 fn rotating_code_expires_after_a_minute() {
-    let event = EventKey::new(EVENT, [7; 32]);
+    let event = EventKey::new(SaleId(EVENT), [7; 32]);
     let phone = event.rotating(ticket(0));
     let code = phone.at(NOW_MS / 1_000);
     let decoded = event.verify(&code, NOW_MS + 30_000).unwrap();
@@ -113,7 +114,7 @@ fn rotating_code_expires_after_a_minute() {
 
 #[test]
 fn altered_codes_are_rejected() {
-    let event = EventKey::new(EVENT, [7; 32]);
+    let event = EventKey::new(SaleId(EVENT), [7; 32]);
     let codes = [event.code(ticket(0), 0), event.rotating(ticket(0)).at(NOW_MS / 1_000)];
     for code in codes {
         for at in 0..code.len() {

@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
+use onsale_core::ids::SaleId;
 use onsale_tickets::pdf::{Document, Fonts, Logo, Printer, Ticket};
 use onsale_tickets::picture::{Picture, PictureError};
 use onsale_tickets::{EventKey, TicketId};
@@ -10,7 +11,7 @@ use onsale_units::color::Brand;
 
 fn code(number: u32) -> String {
     let id: TicketId = format!("{}-1-0-9f3a21", number + 1).parse().unwrap();
-    EventKey::new(7, [9; 32]).code(id, 0)
+    EventKey::new(SaleId(7), [9; 32]).code(id, 0)
 }
 
 fn document(logo: Option<&[u8]>) -> Document<'_> {

@@ -3,13 +3,14 @@
 //! A `Kit` is the scanner's offline bundle, and `Listed` is a ticket in it. A `Passage` is one scan, which `decide`
 //! decides and `record_scan` records. A *medium* is a wristband or card.
 
+use onsale_core::ids::SaleId;
 use onsale_tickets::bundle::{Kit, Listed, OfflineBundle, Passage, Passed};
 use onsale_tickets::{Claim, EventKey, Scanner, TicketId};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
 fn key() -> EventKey {
-    EventKey::new(7, [3; 32])
+    EventKey::new(SaleId(7), [3; 32])
 }
 
 fn id(text: &str) -> TicketId {
@@ -66,7 +67,7 @@ fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
         let claim = scanner.read(&key().code(id(ticket), 0), at_ms).unwrap();
         assert_eq!(scan(&mut scanner, &claim, at_ms), reason, "{ticket}");
     }
-    let forged = EventKey::new(7, [4; 32]).code(id("3-2-0"), 0);
+    let forged = EventKey::new(SaleId(7), [4; 32]).code(id("3-2-0"), 0);
     assert!(scanner.read(&forged, NOW_MS).is_err());
 }
 
@@ -153,7 +154,7 @@ fn number_that_follows_from_a_revoked_barcode_does_not_admit() {
     let found = scanner.decide(&Claim::Number(ticket.number), &Passage::default());
     let endings = [Keyed { value: 443 }, Keyed { value: 1 }, Public { generation: 2 }, Keyed { value: 2 }];
     let reasons = endings.map(|ending| {
-        let typed = TicketId::current_number(7, ticket.number, onsale_core::ids::OrderId(0xabcd), ending);
+        let typed = TicketId::current_number(SaleId(7), ticket.number, onsale_core::ids::OrderId(0xabcd), ending);
         scanner.number_refusal(&typed, &found).map(|it| it.reason).unwrap_or_default()
     });
     assert_eq!(reasons, ["", "revoked", "revoked", "invalid"]);

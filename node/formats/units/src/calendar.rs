@@ -53,7 +53,7 @@ impl Calendar<'_> {
         put("VERSION", "2.0");
         put("PRODID", "-//Onsale//Tickets//EN");
         for (uid, visit) in &self.entries {
-            let ends_ms = visit.end_ms().filter(|it| it / 1000 > visit.starts_ms / 1000);
+            let ends_ms = visit.end_ms().filter(|ends_ms| ends_ms / 1000 > visit.starts_ms / 1000);
             let ends_ms = ends_ms.unwrap_or(visit.starts_ms.saturating_add(DEFAULT_LENGTH_MS));
             put("BEGIN", "VEVENT");
             put("UID", uid);
@@ -85,7 +85,6 @@ fn utc(unix_ms: i64) -> String {
     format!("{at:.0}").replace(['-', ':'], "")
 }
 
-/// Appends an escaped and folded line, unless the value is empty.
 fn property(file: &mut String, name: &str, value: &str) {
     if value.is_empty() {
         return;

@@ -31,9 +31,9 @@ pub struct Brand {
 impl Brand {
     /// Reads `#rrggbb`. Anything else gives the default colour.
     pub fn of(color: &str) -> Brand {
-        let digits = color.strip_prefix('#').filter(|it| it.len() == 6);
-        let value = digits.and_then(|it| u32::from_str_radix(it, 16).ok());
-        let fill = value.map_or(DEFAULT, |it| [16, 8, 0].map(|shift: u32| (it >> shift) as u8));
+        let digits = color.strip_prefix('#').filter(|digits| digits.len() == 6);
+        let value = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
+        let fill = value.map_or(DEFAULT, |rgb| [16, 8, 0].map(|shift: u32| (rgb >> shift) as u8));
         let is_dark = contrast(fill, WHITE) >= CONTRAST_MIN;
         Brand {
             fill: Rgb(fill),

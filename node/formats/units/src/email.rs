@@ -71,7 +71,7 @@ pub fn inbox(input: &str) -> Option<String> {
 /// Returns an address as it was typed, and with its domain in Punycode and in Unicode.
 pub fn spellings(input: &str) -> std::collections::BTreeSet<String> {
     let ascii = address(input);
-    let parts = ascii.as_deref().and_then(|it| it.split_once('@'));
+    let parts = ascii.as_deref().and_then(|ascii| ascii.split_once('@'));
     let unicode = parts.map(|(local, host)| format!("{local}@{}", idna::domain_to_unicode(host).0));
     let all = [Some(input.to_ascii_lowercase()), ascii, unicode];
     all.into_iter().flatten().collect()

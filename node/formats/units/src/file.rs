@@ -82,8 +82,7 @@ impl std::error::Error for NotText {}
 
 /// Returns the number of the first line that has a character, or else of the last line.
 pub fn first_line_with(text: &str, character: char) -> usize {
-    let before = text.split(character).next().unwrap_or_default();
-    before.split('\n').count()
+    text.split(character).next().unwrap_or_default().split('\n').count()
 }
 
 /// Recognises, by their magic bytes, the formats that users commonly supply instead of a text file.

@@ -69,8 +69,7 @@ impl Message {
     }
 
     pub fn join(parts: impl IntoIterator<Item = Message>, separator: &str) -> Message {
-        let parts = parts.into_iter().map(|it| (it.text, it.ids));
-        let (texts, ids): (Vec<_>, Vec<_>) = parts.unzip();
+        let (texts, ids): (Vec<_>, Vec<_>) = parts.into_iter().map(|part| (part.text, part.ids)).unzip();
         Message::quoting(texts.join(separator), &ids.concat())
     }
 
@@ -81,7 +80,7 @@ impl Message {
         let mut pending = vec![text.as_str()];
         while let Some(part) = pending.pop() {
             for sentence in sentences(part) {
-                if let Some(id) = known.iter().find(|it| it.text == sentence)
+                if let Some(id) = known.iter().find(|id| id.text == sentence)
                     && !ids.contains(id)
                 {
                     pending.extend(id.arguments.values().map(String::as_str));
@@ -94,7 +93,7 @@ impl Message {
 
     /// Gives another wording the same ID.
     pub fn reworded(mut self, text: String) -> Message {
-        if let Some(own) = self.ids.iter_mut().find(|it| it.text == self.text) {
+        if let Some(own) = self.ids.iter_mut().find(|id| id.text == self.text) {
             own.text.clone_from(&text);
         }
         Message::quoting(text, &self.ids)
@@ -109,10 +108,7 @@ impl Message {
 
 /// Returns each line of a text, with and without prefixes such as `name: `.
 fn sentences(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().flat_map(|line| {
-        let suffixes = line.match_indices(": ").map(move |(at, _)| &line[at + 2..]);
-        suffixes.chain([line])
-    })
+    text.lines().flat_map(|line| line.match_indices(": ").map(move |(at, _)| &line[at + 2..]).chain([line]))
 }
 
 #[doc(hidden)]
@@ -129,16 +125,13 @@ pub fn tag(id: &str, text: impl Into<String>) -> Message {
     let text = text.into();
     let own =
         TEMPLATES.contains_key(id).then(|| MessageId { id: id.into(), arguments: BTreeMap::new(), text: text.clone() });
-    let ids = Vec::from_iter(own);
-    Message { text, ids }
+    Message { text, ids: Vec::from_iter(own) }
 }
 
 #[doc(hidden)]
 pub fn render(id: &str, values: &[Message]) -> Message {
     debug_assert!(TEMPLATES.contains_key(id), "messages.ftl lacks {id}");
-    let Some(parts) = TEMPLATES.get(id) else {
-        return id.into();
-    };
+    let Some(parts) = TEMPLATES.get(id) else { return id.into() };
     let (mut text, mut arguments, mut rest) = (String::new(), BTreeMap::new(), values.iter());
     for part in parts {
         match *part {
@@ -155,7 +148,7 @@ pub fn render(id: &str, values: &[Message]) -> Message {
             }
         }
     }
-    let shown = |value: &&Message| arguments.values().any(|it| *it == value.text);
+    let shown = |value: &&Message| arguments.values().any(|argument| *argument == value.text);
     let nested = Vec::from_iter(values.iter().filter(shown).flat_map(Message::ids));
     let mut ids = vec![MessageId { id: id.into(), arguments, text: text.clone() }];
     ids.extend(nested.into_iter().cloned());
@@ -164,8 +157,7 @@ pub fn render(id: &str, values: &[Message]) -> Message {
 
 impl From<String> for Message {
     fn from(text: String) -> Message {
-        let ids = Vec::new();
-        Message { text, ids }
+        Message { text, ids: Vec::new() }
     }
 }
 
@@ -178,8 +170,7 @@ impl From<&str> for Message {
 /// Recovers the message of `io::Error::other(message)`.
 impl From<io::Error> for Message {
     fn from(error: io::Error) -> Message {
-        let inner = error.downcast::<Message>();
-        inner.unwrap_or_else(|other| other.to_string().into())
+        error.downcast::<Message>().unwrap_or_else(|other| other.to_string().into())
     }
 }
 

@@ -73,7 +73,6 @@ impl Matrix {
     }
 }
 
-/// Returns the bytes with their header and padding, if they fit.
 fn padded(bytes: &[u8], version: Version, level: EcLevel) -> Option<Vec<u8>> {
     let mut bits = Bits::new(version);
     if 8 * bytes.len() > bits.max_len(level).ok()? {
@@ -147,7 +146,7 @@ impl Template {
 
 fn masked(mut canvas: Canvas) -> Vec<bool> {
     canvas.apply_mask(MaskPattern::DiagonalLines);
-    canvas.into_colors().into_iter().map(|it| it == Color::Dark).collect()
+    canvas.into_colors().into_iter().map(|color| color == Color::Dark).collect()
 }
 
 #[cfg(test)]

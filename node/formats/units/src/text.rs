@@ -25,8 +25,7 @@ pub fn fold(text: &str) -> String {
 /// Returns the folded text and, if it differs, the folded transliteration that passports use: `muller` and `mueller`.
 /// Two texts match if they share a key. A text of only punctuation has none.
 pub fn keys(text: &str) -> Vec<String> {
-    let keys = variants(text).map(without_separators);
-    keys.filter(|key| !key.is_empty()).collect()
+    variants(text).map(without_separators).filter(|key| !key.is_empty()).collect()
 }
 
 /// Returns the folded words of a text.
@@ -40,8 +39,7 @@ pub struct Search(Vec<Vec<String>>);
 
 impl Search {
     pub fn new(query: &str) -> Search {
-        let words = query.split_whitespace().map(keys);
-        Search(words.filter(|keys| !keys.is_empty()).collect())
+        Search(query.split_whitespace().map(keys).filter(|keys| !keys.is_empty()).collect())
     }
 
     pub fn is_empty(&self) -> bool {
@@ -71,7 +69,7 @@ impl Search {
                 haystack.push('\n');
             }
         }
-        if !haystack.bytes().all(|it| it.is_ascii_whitespace() || it.is_ascii_alphanumeric()) {
+        if !haystack.bytes().all(|byte| byte.is_ascii_whitespace() || byte.is_ascii_alphanumeric()) {
             haystack.retain(|letter| letter.is_whitespace() || !is_separator(letter));
         }
         let occurs = |key: &String| haystack.contains(key.as_str()) || joins_words(key, &haystack);
@@ -85,7 +83,7 @@ fn joins_words(key: &str, lines: &str) -> bool {
     let is_start = |at: &usize| text.get(*at) == key.first() && (*at == 0 || text[*at - 1].is_ascii_whitespace());
     (0..text.len()).filter(is_start).any(|at| {
         let mut rest = text[at..].iter();
-        key.iter().all(|byte| rest.find(|it| **it != b' ') == Some(byte))
+        key.iter().all(|byte| rest.find(|other| **other != b' ') == Some(byte))
             && rest.next().is_none_or(u8::is_ascii_whitespace)
     })
 }
@@ -112,8 +110,7 @@ pub fn simplify(text: &str) -> String {
 /// Returns the simplified text and, if it differs, its transliteration.
 fn variants(text: &str) -> impl Iterator<Item = String> + use<> {
     let plain = simplify(text);
-    let transliterated = (!text.is_ascii()).then(|| fold_letters(text, true));
-    let transliterated = transliterated.filter(|other| *other != plain);
+    let transliterated = (!text.is_ascii()).then(|| fold_letters(text, true)).filter(|other| *other != plain);
     std::iter::once(plain).chain(transliterated)
 }
 
@@ -174,7 +171,6 @@ fn base_letter(letter: char) -> Option<char> {
     }
 }
 
-/// Maps apostrophes and dashes to ASCII, and drops invisible characters.
 fn plain_punctuation(letter: char) -> Option<char> {
     match letter {
         '´' | '\u{2b9}'..='\u{2bf}' | '‘'..='‛' | '′' | '\u{5f3}' => Some('\''),

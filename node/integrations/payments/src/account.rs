@@ -48,16 +48,12 @@ pub trait Account: Send + Sync {
         fee: Option<i64>,
     ) -> Result<NextAction, Failure>;
 
-    /// Checks the credentials, permissions and payee, and moves no money. The default fails: it has checked nothing.
-    fn test(&self) -> Result<(), Failure> {
-        Err(Failure::Refused("this account cannot test its credentials. Make a test payment instead".into()))
-    }
+    /// Checks the credentials, permissions and payee, and moves no money.
+    fn test(&self) -> Result<(), Failure>;
 
     /// Tries all that a sale, a refund and a dispute need, and moves no money. Fails if the credentials do not work.
     /// `webhook_url` is the address that must be registered at the provider.
-    fn probe(&self, _webhook_url: &str) -> Result<Vec<probe::Probe>, Failure> {
-        self.test().map(|()| Vec::new())
-    }
+    fn probe(&self, webhook_url: &str) -> Result<Vec<probe::Probe>, Failure>;
 
     /// Returns whether a response has shown that this account takes test money, whatever its settings suggest.
     fn has_seen_test_mode(&self) -> bool {
@@ -65,9 +61,9 @@ pub trait Account: Send + Sync {
     }
 
     /// Polls the status of a payment that an order is waiting for, and captures it if the buyer has approved it.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure>;
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure>;
 
-    /// Returns the provider's page to which the buyer must return, if this node's last [`Account::ask`] found one.
+    /// Returns the provider's page to which the buyer must return, if this node's last [`Account::poll`] found one.
     fn page_to_revisit(&self, _payment: PaymentId) -> Option<String> {
         None
     }
@@ -80,10 +76,12 @@ pub trait Account: Send + Sync {
     fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure>;
 
     /// Verifies a webhook's signature and interprets its content.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure>;
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure>;
 
     /// Returns the HTTP status and body that acknowledge a webhook, so that the provider stops retrying it.
-    fn receipt(&self, webhook: &Message) -> (u16, &'static str);
+    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
+        (200, "")
+    }
 
     /// Fetches the statement of a day, in a format that reconciliation reads.
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure>;
@@ -137,9 +135,8 @@ pub enum NextAction {
 /// The content of a verified webhook.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WebhookEvent {
-    /// The current status of a payment.
-    Stands(PaymentStatus),
-    /// The buyer has approved the payment. [`Account::ask`] captures it if the order is still waiting.
+    Status(PaymentStatus),
+    /// The buyer has approved the payment. [`Account::poll`] captures it if the order is still waiting.
     Approved(PaymentId),
     /// The webhook is irrelevant, for example because it concerns another shop on the same account.
     Nothing,
@@ -208,7 +205,7 @@ impl RefundRequest {
     }
 }
 
-/// Returns whether an address is unknown to the internet, and so to a provider.
+/// Returns whether an address is private, so that a provider cannot see it.
 pub fn is_internal(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(it) => it.is_loopback() || it.is_private(),
@@ -216,7 +213,7 @@ pub fn is_internal(address: IpAddr) -> bool {
     }
 }
 
-/// Raises a problem, and keeps the work due until the provider reports a status that is known.
+/// Alerts staff, and has the call retried until the provider reports a known status.
 fn unknown_status(status: &str) -> Failure {
     Failure::Blocked(text::reason("the provider reports an unknown status", status, ""))
 }

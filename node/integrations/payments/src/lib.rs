@@ -41,8 +41,7 @@ impl PaymentId {
     /// exceeds the 53 bits that nodes assign.
     pub fn short(&self) -> Option<String> {
         let digits = |value: u128, count: u32| {
-            let places = (0..count).rev();
-            places.map(move |place| char::from(DIGITS[(value / 62_u128.pow(place) % 62) as usize]))
+            (0..count).rev().map(move |place| char::from(DIGITS[(value / 62_u128.pow(place) % 62) as usize]))
         };
         let event = digits(self.event.into(), EVENT_DIGITS);
         let order = digits(self.order.wrapping_mul(SCRAMBLE), ORDER_DIGITS);
@@ -78,9 +77,8 @@ impl std::str::FromStr for PaymentId {
 
     fn from_str(text: &str) -> Result<PaymentId, ParsePaymentIdError> {
         let (event, order) = text.split_once('-').ok_or(ParsePaymentIdError)?;
-        let order = Uuid::try_parse(order).map_err(|_| ParsePaymentIdError)?;
+        let order = Uuid::try_parse(order).map_err(|_| ParsePaymentIdError)?.as_u128();
         let event = event.parse().map_err(|_| ParsePaymentIdError)?;
-        let order = order.as_u128();
         Ok(PaymentId { event, order })
     }
 }

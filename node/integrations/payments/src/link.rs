@@ -4,11 +4,11 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
-use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
 use crate::PaymentId;
 use crate::account::{PaymentTerms, Purchase};
+use crate::signature::mac;
 
 /// Alipay and UnionPay limit return URLs to 256 characters, so the HMAC is truncated to half its length.
 const TAG_BYTES: usize = 16;
@@ -54,7 +54,7 @@ impl Link {
             bytes.push(b'\n');
             bytes.extend(purchase);
         }
-        let tag = mac(&bytes, secret);
+        let tag = mac(secret, &[&bytes]);
         bytes.extend_from_slice(&tag.as_ref()[..TAG_BYTES]);
         URL_SAFE_NO_PAD.encode(bytes)
     }
@@ -63,7 +63,7 @@ impl Link {
     pub fn verify(text: &str, secret: &[u8]) -> Option<Link> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (payload, tag) = bytes.split_last_chunk::<TAG_BYTES>()?;
-        if !bool::from(mac(payload, secret).as_ref()[..TAG_BYTES].ct_eq(tag)) {
+        if !bool::from(mac(secret, &[payload]).as_ref()[..TAG_BYTES].ct_eq(tag)) {
             return None;
         }
         let (event, rest) = payload.split_first_chunk()?;
@@ -93,16 +93,15 @@ impl Link {
 
 /// The nonce is derived from the content, so that a retry produces the same link.
 fn encrypt(purchase: &Purchase, link: &[u8], secret: &[u8]) -> Option<Vec<u8>> {
-    let purchase = Purchase { phone: None, ..purchase.clone() };
+    let purchase = Purchase { mobile_ip: None, ..purchase.clone() };
     if purchase == Purchase::default() {
         return None;
     }
     let mut text = serde_json::to_vec(&purchase).ok()?;
-    let tag = mac(&[&b"nonce"[..], link, &text].concat(), secret);
+    let tag = mac(secret, &[b"nonce", link, &text]);
     let nonce = *tag.as_ref().first_chunk()?;
     let unique = Nonce::assume_unique_for_key(nonce);
-    let result = cipher(secret)?.seal_in_place_append_tag(unique, Aad::empty(), &mut text);
-    result.ok()?;
+    cipher(secret)?.seal_in_place_append_tag(unique, Aad::empty(), &mut text).ok()?;
     Some([&nonce[..], &text].concat())
 }
 
@@ -114,10 +113,5 @@ fn decrypt(encrypted: &[u8], secret: &[u8]) -> Option<Purchase> {
 }
 
 fn cipher(secret: &[u8]) -> Option<LessSafeKey> {
-    let key = UnboundKey::new(&CHACHA20_POLY1305, mac(b"purchase", secret).as_ref());
-    key.ok().map(LessSafeKey::new)
-}
-
-fn mac(bytes: &[u8], secret: &[u8]) -> hmac::Tag {
-    hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), bytes)
+    UnboundKey::new(&CHACHA20_POLY1305, mac(secret, &[b"purchase"]).as_ref()).ok().map(LessSafeKey::new)
 }

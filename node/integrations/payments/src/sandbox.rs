@@ -56,8 +56,7 @@ impl PaymentRequest {
 
     pub fn from_query(query: &str, secret: &[u8]) -> Result<PaymentRequest, LinkError> {
         let (payload, signature) = query.rsplit_once(SIGNATURE).ok_or(LinkError::Signature)?;
-        let signature = URL_SAFE_NO_PAD.decode(signature);
-        let signature = signature.map_err(|_| LinkError::Signature)?;
+        let signature = URL_SAFE_NO_PAD.decode(signature).map_err(|_| LinkError::Signature)?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
         hmac::verify(&key, payload.as_bytes(), &signature).map_err(|_| LinkError::Signature)?;
         serde_urlencoded::from_str(payload).map_err(|_| LinkError::Unreadable)
@@ -173,7 +172,6 @@ pub enum RefundState {
     Failed,
 }
 
-/// A request to refund a charge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateRefund {
     pub payment: String,
@@ -187,7 +185,6 @@ pub struct CreateRefund {
 /// Asks for the payments whose money has moved since a time.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct ChangesQuery {
-    /// In Unix seconds.
     pub from_s: u64,
     /// The `next` of the previous page, or 0.
     pub cursor: usize,

@@ -42,7 +42,7 @@ fn check_age(at: &str, now_s: u64) -> Result<(), VerifyError> {
     }
 }
 
-fn mac(key: &[u8], parts: &[&[u8]]) -> hmac::Tag {
+pub(crate) fn mac(key: &[u8], parts: &[&[u8]]) -> hmac::Tag {
     let mut context = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, key));
     parts.iter().for_each(|part| context.update(part));
     context.sign()

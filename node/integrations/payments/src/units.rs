@@ -9,8 +9,7 @@ pub struct Units(pub BTreeMap<String, i8>);
 
 impl Units {
     fn extra_decimals(&self, currency: &str) -> i8 {
-        let entry = self.0.iter().find(|(name, _)| name.eq_ignore_ascii_case(currency));
-        entry.map_or(0, |(_, decimals)| *decimals)
+        self.0.iter().find(|(name, _)| name.eq_ignore_ascii_case(currency)).map_or(0, |(_, decimals)| *decimals)
     }
 
     /// Converts an amount to the provider's units. Returns `None` if they cannot represent it.

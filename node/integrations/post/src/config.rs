@@ -68,8 +68,7 @@ impl Config {
             if !names.insert(&config.name) {
                 return Err(config.error("name: is used twice"));
             }
-            let route = config.route(&allowlist);
-            routes.push(route.map_err(|cause| config.error(&cause))?);
+            routes.push(config.route(&allowlist).map_err(|cause| config.error(&cause))?);
         }
         Ok(routes)
     }
@@ -145,7 +144,6 @@ pub struct DestinationConfig {
 }
 
 impl DestinationConfig {
-    /// Returns the number of messages that a node sends at once.
     pub fn connections(&self) -> usize {
         match self.connections {
             Some(connections) => connections,
@@ -156,7 +154,6 @@ impl DestinationConfig {
         }
     }
 
-    /// Returns the time limit of one attempt.
     pub fn timeout(&self) -> Duration {
         let is_webhook = self.service.is_none() && !self.is_smtp();
         self.timeout_ms.map_or(if is_webhook { WEBHOOK_TIMEOUT } else { TIMEOUT }, Duration::from_millis)
@@ -216,8 +213,7 @@ impl DestinationConfig {
     }
 
     fn error(&self, key_and_cause: &str) -> String {
-        let name = &self.name;
-        format!("notifications.destinations[{name:?}].{key_and_cause}")
+        format!("notifications.destinations[{:?}].{key_and_cause}", self.name)
     }
 }
 

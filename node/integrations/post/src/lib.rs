@@ -35,13 +35,10 @@ pub use config::{Config, Destination, DestinationConfig, PayloadKind};
 pub use endpoint::Endpoint;
 pub use guarded::{AddressGuard, guarded_agent};
 pub use mail_server::MailServer;
-pub use notice::CATALOGUE;
-pub use notice::EmailSection;
 pub use notice::{
-    Attachment, Calendar, CalendarEntry, Details, Email, EventChange, IssueReason, Language, Languages, Notice,
-    NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
+    Attachment, CATALOGUE, Calendar, CalendarEntry, Details, Email, EmailSection, EventChange, IssueReason, Language,
+    Languages, Notice, NoticeKind, NoticeTicket, Organiser, PriceLine, RefundMethod, TicketOutcome,
 };
 pub use notification::{Adapter, Cause, DeliveryError, Notification, Receipt};
 pub use sms::{SmsService, Template, TemplateKind, Variable};
-pub use smtp::{Failure as SmtpFailure, Step as SmtpStep};
-pub use smtp::{OAuthConfig, Security};
+pub use smtp::{Failure as SmtpFailure, OAuthConfig, Security, Step as SmtpStep};

@@ -161,7 +161,6 @@ pub enum TicketOutcome {
     },
 }
 
-/// A ticket as a notice shows it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeTicket {
     pub place: String,

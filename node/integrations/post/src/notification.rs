@@ -73,7 +73,6 @@ pub struct Receipt {
     pub reference: String,
 }
 
-/// The failure of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryError {
     /// This message will never be accepted. Other messages can still be sent.
@@ -87,7 +86,6 @@ pub enum DeliveryError {
     Later { why: Cause, after: Option<Duration> },
 }
 
-/// What made an attempt fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
     Smtp(SmtpFailure),

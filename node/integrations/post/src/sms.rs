@@ -39,7 +39,6 @@ pub struct Sms {
     abroad: abroad::Allowance,
 }
 
-/// One SMS to one phone number.
 struct Message<'a> {
     id: &'a str,
     /// The digits of the international number, without `+`.

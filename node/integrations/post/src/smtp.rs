@@ -78,7 +78,7 @@ impl Smtp {
                 let busy = Failure::new(Step::Connection, "timed out because all connections are busy");
                 DeliveryError::Later { why: Cause::Smtp(busy), after: None }
             })?;
-            let (failure, takes_others) = match idle.map_or_else(|| self.connector.connect(limits), Ok) {
+            let (failure, accepts_others) = match idle.map_or_else(|| self.connector.connect(limits), Ok) {
                 Err(failure) => (failure, false),
                 Ok(connection) if to.needs_utf8() && !connection.offers("SMTPUTF8") => {
                     connection.close();
@@ -105,15 +105,17 @@ impl Smtp {
                     };
                     // The server may have closed a used connection, or want a new login. Nothing has been sent yet.
                     let is_stale = connection.accepted > 0 && failure.step == Step::Sender;
-                    let takes_others = failure.blames_address() && connection.add_recipient(&self.from, limits).is_ok();
+                    // Offering our own address shows whether the server refuses only this recipient.
+                    let accepts_others =
+                        failure.blames_address() && connection.add_recipient(&self.from, limits).is_ok();
                     connection.close();
                     if is_stale && Instant::now() < deadline {
                         continue;
                     }
-                    (failure, takes_others)
+                    (failure, accepts_others)
                 }
             };
-            let error = lock(&self.blame).judge(recipient, &failure, takes_others, Instant::now());
+            let error = lock(&self.blame).classify(recipient, &failure, accepts_others, Instant::now());
             // Anybody can enter invalid addresses, which must not slow down the messages to others.
             if !matches!(error, DeliveryError::Later { .. }) || failure.blames_address() {
                 return Err(error);

@@ -41,11 +41,10 @@ impl Adapter for Webhook {
         let now_s = Timestamp::now().as_second().to_string();
         let sign = |key: &Key| sign(key.secret(), &notification.id, &now_s, &body);
         let signature = Vec::from_iter(self.keys.iter().map(sign)).join(" ");
-        let content_type = "application/cloudevents+json; charset=utf-8";
         let request = self
             .agent
             .post(&self.uri)
-            .header("content-type", content_type)
+            .header("content-type", "application/cloudevents+json; charset=utf-8")
             .header("webhook-id", &notification.id)
             .header("webhook-timestamp", now_s)
             .header("webhook-signature", signature);

@@ -18,7 +18,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .iter()
         .map(|it| (onsale_statements::transfers::day_of(&it.row).to_string(), it.row.amount, &it.row.currency));
     let errors = read.unreadable.iter().map(|it| format!("line {}: {}", it.line, it.cause));
-    let errors = Vec::from_iter(errors.chain(read.refusal().map(|it| it.into_text())));
+    let errors = Vec::from_iter(errors.chain(read.reading.refusal().map(|it| it.into_text())));
     println!("{}", json!({"bookings": Vec::from_iter(bookings), "errors": errors, "reading": read.reading}));
     Ok(())
 }

@@ -24,7 +24,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         for (movement, kind) in order.movements.iter().zip(["charge", "refund"]) {
             // Make every thousandth order differ by one cent.
             let amount = movement.amount + i64::from(number % 1000 == 999);
-            writeln!(csv, "{},{kind},{reference},{},{amount},EUR,30", movement.at_ms, movement.theirs)?;
+            writeln!(csv, "{},{kind},{reference},{},{amount},EUR,30", movement.at_ms, movement.provider_id)?;
         }
     }
     csv.flush()?;
@@ -48,7 +48,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 fn order(number: u64) -> Order {
     let movement = |kind, suffix, amount| Movement {
         kind,
-        theirs: format!("ch_{number:024}{suffix}"),
+        provider_id: format!("ch_{number:024}{suffix}"),
         amount,
         currency: "EUR".into(),
         at_ms: 1_788_264_000_000 + number * 500,

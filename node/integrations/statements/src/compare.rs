@@ -1,8 +1,7 @@
 //! Compares one order with its statement rows and its tickets. It does no I/O and keeps no state.
 //!
-//! A *movement* is a charge, refund or dispute in our records, and a *row* is one in the provider's statement. In both,
-//! `theirs` is the provider's ID of the transaction. A *broken* row could not be parsed. A movement's `Scope` says
-//! whether the statements cover its time, and so must list it.
+//! A *movement* is a charge, refund or dispute in our records, and a *row* is one in the provider's statement. A
+//! movement's `Scope` says whether the statements cover its time, and so must list it.
 
 use crate::coverage::{Coverage, Scope};
 use crate::join::Entry;
@@ -70,7 +69,7 @@ pub fn compare<'a>(order: &'a Order, entries: &'a [Entry], coverage: &Coverage) 
         let has_failed = |row: &Row| {
             movement.kind == Kind::Refund
                 && -row.amount == movement.amount
-                && (scope == Scope::Covered || row.theirs == movement.theirs)
+                && (scope == Scope::Covered || row.provider_id == movement.provider_id)
         };
         if !movement.is_done {
             verdicts.push(Verdict::Awaited);
@@ -145,8 +144,8 @@ fn undoes(failure: &Row, refund: &Row) -> bool {
         && refund.amount == -failure.amount
         && refund.currency == failure.currency
         && (failure.is_bank()
-            || refund.theirs == failure.theirs
-            || failure.identifiers().any(|name| name == refund.theirs))
+            || refund.provider_id == failure.provider_id
+            || failure.identifiers().any(|name| name == refund.provider_id))
 }
 
 /// The evidence that pairs a movement with a row of the same order.
@@ -162,7 +161,7 @@ enum MatchBy {
 
 impl MatchBy {
     fn matches(self, movement: &Movement, scope: Scope, row: &Row) -> bool {
-        let same_id = !movement.theirs.is_empty() && movement.theirs == row.theirs;
+        let same_id = !movement.provider_id.is_empty() && movement.provider_id == row.provider_id;
         let same_amount = movement.amount == row.amount;
         let is_near = scope == Scope::Covered || movement.at_ms.abs_diff(row.at_ms) <= DAY_MS;
         (row.matches_kind(movement.kind) || matches!(self, Self::Outflow))
@@ -170,7 +169,9 @@ impl MatchBy {
                 Self::IdAndAmount => same_id && same_amount,
                 Self::Id => same_id,
                 // An old charge under another id must not hide a second charge.
-                Self::Amount => same_amount && (is_near || movement.theirs.is_empty() || movement.kind != Kind::Charge),
+                Self::Amount => {
+                    same_amount && (is_near || movement.provider_id.is_empty() || movement.kind != Kind::Charge)
+                }
                 Self::Outflow => same_amount && row.amount < 0 && is_near && movement.is_done,
                 Self::Kind => is_near && movement.is_done,
             }

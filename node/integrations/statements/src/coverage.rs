@@ -53,7 +53,7 @@ pub enum Scope {
 }
 
 impl Coverage {
-    /// `saved_ms` is when the newest file was written. One that was downloaded during its last day ends there.
+    /// `saved_ms` is when the newest file was written. A statement downloaded during its last day ends then.
     pub fn new(days: Days, saved_ms: Option<u64>, options: &Options) -> Self {
         let mut periods = Vec::<Range<u64>>::new();
         for (from_ms, until_ms) in days.periods {

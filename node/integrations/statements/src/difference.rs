@@ -10,8 +10,9 @@ pub struct Difference {
     pub kind: DifferenceKind,
     /// Our reference, or empty.
     pub reference: String,
-    /// The provider's id, or empty.
-    pub theirs: String,
+    /// It may be empty.
+    #[serde(rename = "theirs")]
+    pub provider_id: String,
     pub file: Option<String>,
     pub line: Option<u64>,
     /// The facts on both sides.
@@ -45,7 +46,7 @@ impl Difference {
         Self {
             kind,
             reference: String::new(),
-            theirs: String::new(),
+            provider_id: String::new(),
             file: None,
             line: None,
             detail,
@@ -55,7 +56,7 @@ impl Difference {
     }
 
     pub(crate) fn with_ids(self, reference: &str, provider_id: &str) -> Self {
-        Self { reference: reference.into(), theirs: provider_id.into(), ..self }
+        Self { reference: reference.into(), provider_id: provider_id.into(), ..self }
     }
 
     pub(crate) fn with_location(self, file: &std::path::Path, line: u64) -> Self {
@@ -64,7 +65,7 @@ impl Difference {
 
     /// Lists the reference, the provider's ID and the file position, where they are known.
     pub(crate) fn subject(&self) -> String {
-        let mut words: Vec<_> = [&self.reference, &self.theirs]
+        let mut words: Vec<_> = [&self.reference, &self.provider_id]
             .into_iter()
             .filter(|name| !name.is_empty())
             .map(|name| name.escape_debug().to_string())
@@ -90,7 +91,6 @@ impl fmt::Display for Difference {
 }
 
 impl DifferenceKind {
-    /// Returns a sentence that says what to do.
     pub fn action(self) -> &'static str {
         match self {
             Self::AtProviderOnly => {

@@ -43,21 +43,15 @@ fn entry(row: Row) -> Option<Entry> {
         RowKind::Refund => EntryKind::Refund(RefundState::Done),
         RowKind::RefundFailed => EntryKind::Refund(RefundState::Failed),
         // These come from the formats of banks, and of providers that list their changes.
-        RowKind::Dispute
-        | RowKind::DisputeWon
-        | RowKind::Payout
-        | RowKind::Bank
-        | RowKind::Returned
-        | RowKind::Other => {
-            return None;
-        }
+        RowKind::Dispute | RowKind::DisputeWon | RowKind::Payout => return None,
+        RowKind::Bank | RowKind::Returned | RowKind::Other => return None,
     };
     Some(Entry {
         kind,
         payment: row.reference.parse().ok(),
         // Alipay lists a refund under the ID of its charge. The others name the charge separately.
-        charge: if row.hints.is_empty() { row.theirs.clone() } else { row.hints },
-        id: row.theirs,
+        charge: if row.hints.is_empty() { row.provider_id.clone() } else { row.hints },
+        id: row.provider_id,
         request: row.refund,
         amount: row.amount.saturating_abs(),
     })

@@ -62,14 +62,13 @@ pub struct Context<'a> {
 /// Reads the table in `text`. `start` is a copy of its beginning, in which the header is sought. Returns false if no
 /// header is known.
 pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> io::Result<bool> {
-    let layout = match detect(start) {
+    let Layout { mut format, delimiter, header } = match detect(start) {
         Ok(Some(layout)) => layout,
         _ if bank::read(start, text, context)? => return Ok(true),
-        // An upload is meant to be a bank's, so its likeness to a provider's format is no help.
+        // Missing columns of a provider's format are not reported when a bank statement is expected.
         Err(near_miss) if context.bookings.is_none() => return Err(near_miss),
         _ => return Ok(false),
     };
-    let (mut format, delimiter, header) = (layout.format, layout.delimiter, layout.header);
     // Unless it is configured, infer whether the day or the month comes first from the dates at the start of the file.
     context.date_order = context.options.date_order.or_else(|| {
         let mut splitter = Splitter::new(delimiter);
@@ -86,8 +85,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
             if header.iter().enumerate().all(|(index, name)| normalize_column(cells.at(index)) == *name) {
                 is_below_header = true;
             } else if !values.iter().all(String::is_empty) && !format.read_metadata(cells, context)? {
-                let width_check = cells.check_width();
-                match width_check.and_then(|()| format.row(cells, context)) {
+                match cells.check_width().and_then(|()| format.row(cells, context)) {
                     Ok(row) => context.emit_row(row),
                     Err(cause) if is_below_header && !cells.is_remark() => return Err(cause),
                     // People write titles above the header, and totals below the rows.
@@ -114,6 +112,14 @@ fn expand_reference(text: String) -> String {
 /// Returns the ID of a batch's transfer that has none of its own.
 fn part_id(batch: &str, number: u32) -> String {
     if batch.is_empty() { String::new() } else { format!("{batch}/{number}") }
+}
+
+/// A total that a file states, and the sum of the rows that it should equal.
+struct Total<'a> {
+    name: &'a str,
+    stated: &'a str,
+    decimals: usize,
+    sum: i128,
 }
 
 struct Layout {
@@ -211,7 +217,7 @@ impl<'a> Context<'a> {
             Some(_) if row.amount == 0 => self.skip(Skip::Zero),
             // One booking beyond the limit shows that it was exceeded.
             Some(bookings) if bookings.len() <= LINES_MAX => {
-                (row.hints, row.theirs) = (format!("{:.1000}", row.hints), String::new());
+                (row.hints, row.provider_id) = (format!("{:.1000}", row.hints), String::new());
                 (*id, *account) = (format!("{id:.100}"), format!("{account:.34}"));
                 bookings.push(booking);
             }
@@ -255,9 +261,9 @@ impl<'a> Context<'a> {
         (self.emit)(Item::WrongTotal { line: self.line, cause });
     }
 
-    /// Reports the first total that is wrong. Each is a name, the stated text, its decimals and the sum of the rows.
-    fn check_totals(&mut self, totals: &[(&str, &str, usize, i128)]) -> Result<(), String> {
-        for &(name, stated, decimals, sum) in totals {
+    /// Reports the first total that is wrong.
+    fn check_totals(&mut self, totals: &[Total<'_>]) -> Result<(), String> {
+        for &Total { name, stated, decimals, sum } in totals {
             // A broken row is missing from the sums and has been reported already.
             if i128::from(money::parse(stated, decimals)?) != sum && !self.has_broken_rows {
                 self.emit_wrong_total(format!(

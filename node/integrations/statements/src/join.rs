@@ -1,10 +1,8 @@
-//! Joins each order with its statement rows, using a partitioned hash join on disk.
+//! Joins each order with its statement rows, using a partitioned hash join on disk (see `Spill`).
 //!
 //! Most rows carry our reference, and so fall into the same partition as their order. For any other row (an orphan),
-//! each name in it, such as a provider's ID, is looked up in that name's partition. The best-ranked hit wins.
-//!
-//! A row's *owner* is the reference of its order. `theirs` is the provider's ID of a transaction, and `hints` is free
-//! text that may name the order. A `Spill` is a partitioned list of records in a temporary file.
+//! each name in it, such as a provider's ID, is looked up in that name's partition. The best-ranked hit wins. A row's
+//! *owner* is the reference of its order.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -15,7 +13,6 @@ use serde::{Deserialize, Serialize};
 use crate::spill::{PARTITIONS, Spill, partition_of};
 use crate::{Order, Row, RowKind};
 
-/// A row with its origin.
 #[derive(Serialize, Deserialize)]
 pub struct Entry {
     /// The index in the list of statements.
@@ -41,10 +38,23 @@ pub struct Join {
     /// Rows with the reference of their order.
     owned: Spill<(String, Entry)>,
     orphans: Spill<Entry>,
-    /// A name, the orphan's partition, its index there, and the rank of the name.
-    lookups: Spill<(String, usize, usize, usize)>,
-    /// The orphan's index, the rank of the name, and the reference of the order.
-    hits: Spill<(usize, usize, String)>,
+    lookups: Spill<Lookup>,
+    hits: Spill<Hit>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Lookup {
+    name: String,
+    orphan_part: usize,
+    orphan: usize,
+    rank: usize,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Hit {
+    orphan: usize,
+    rank: usize,
+    owner: String,
 }
 
 impl Join {
@@ -61,7 +71,7 @@ impl Join {
     }
 
     pub fn add_order(&mut self, order: &Order) -> io::Result<()> {
-        let ids = order.movements.iter().map(|movement| &movement.theirs);
+        let ids = order.movements.iter().map(|movement| &movement.provider_id);
         let names = ids.chain([&order.reference]);
         for name in names.filter(|name| !name.is_empty()) {
             self.names.push(partition_of(name), &(name.clone(), order.reference.clone()))?;
@@ -73,7 +83,7 @@ impl Join {
         let row = &entry.row;
         let part = match row.reference.as_str() {
             // Partition by content, so that copies of the row in overlapping files still meet.
-            "" => partition_of(&format!("{}{}{}", row.theirs, row.hints, row.at_ms)),
+            "" => partition_of(&format!("{}{}{}", row.provider_id, row.hints, row.at_ms)),
             reference => partition_of(reference),
         };
         self.rows.push(part, entry)
@@ -98,7 +108,7 @@ impl Join {
         let (owners, mut entries) = (self.owners(part)?, self.rows.load(part)?);
         // The finished copy of a refund wins over the pending one.
         entries.sort_by_key(|entry| entry.row.is_pending);
-        let mut orphan_index = 0;
+        let mut orphan = 0;
         for (is_repeated, entry) in repeats(&entries).into_iter().zip(entries) {
             if is_repeated {
                 emit(Joined::Repeated);
@@ -108,10 +118,11 @@ impl Join {
                 self.owned.push(partition_of(owner), &(owner.clone(), entry))?;
             } else {
                 for (rank, name) in entry.row.identifiers().enumerate() {
-                    self.lookups.push(partition_of(name), &(name.into(), part, orphan_index, rank))?;
+                    self.lookups
+                        .push(partition_of(name), &Lookup { name: name.into(), orphan_part: part, orphan, rank })?;
                 }
                 self.orphans.push(part, &entry)?;
-                orphan_index += 1;
+                orphan += 1;
             }
         }
         Ok(())
@@ -123,8 +134,8 @@ impl Join {
         }
         let owners = self.owners(part)?;
         // Lookups are streamed, because one word can occur in every row.
-        self.lookups.each(part, |(name, orphan_part, index, rank)| match owners.get(&name) {
-            Some(owner) => self.hits.push(orphan_part, &(index, rank, owner.clone())),
+        self.lookups.each(part, |Lookup { name, orphan_part, orphan, rank }| match owners.get(&name) {
+            Some(owner) => self.hits.push(orphan_part, &Hit { orphan, rank, owner: owner.clone() }),
             None => Ok(()),
         })
     }
@@ -133,11 +144,11 @@ impl Join {
         let mut hits = self.hits.load(part)?;
         // Keep the hit with the lowest rank, which is the most reliable name, for each orphan.
         hits.sort();
-        hits.dedup_by_key(|(index, ..)| *index);
+        hits.dedup_by_key(|hit| hit.orphan);
         let mut hits = hits.into_iter().peekable();
         for (index, entry) in self.orphans.load(part)?.into_iter().enumerate() {
-            match hits.next_if(|hit| hit.0 == index) {
-                Some((.., owner)) => self.owned.push(partition_of(&owner), &(owner, entry))?,
+            match hits.next_if(|hit| hit.orphan == index) {
+                Some(Hit { owner, .. }) => self.owned.push(partition_of(&owner), &(owner, entry))?,
                 None => emit(Joined::Unmatched(entry)),
             }
         }
@@ -170,7 +181,8 @@ fn repeats(entries: &[Entry]) -> Vec<bool> {
     let mut counts = HashMap::with_capacity(entries.len());
     let marks = entries.iter().map(|entry| {
         let Entry { file, row, .. } = entry;
-        let key = (row.kind, &row.reference, &row.refund, &row.theirs, row.at_ms / 1000, row.amount, &row.currency);
+        let key =
+            (row.kind, &row.reference, &row.refund, &row.provider_id, row.at_ms / 1000, row.amount, &row.currency);
         // For each distinct row: the last file that had it, its count in that file, and the copies accepted so far.
         let (last_file, in_file, counted) = counts.entry(key).or_insert((*file, 0, 0));
         *in_file = if last_file == file { *in_file + 1 } else { 1 };

@@ -13,7 +13,6 @@ pub(crate) fn parse_currency(text: &str) -> Result<String, String> {
     }
 }
 
-/// The unit of a column's amounts.
 #[derive(Clone, Copy)]
 pub(crate) enum Unit<'a> {
     Minor,
@@ -135,8 +134,7 @@ pub fn round(milli: i128) -> i64 {
 }
 
 pub fn format_amount(amount: i64, currency: &str) -> String {
-    let number = format_decimal(amount.into(), decimals(currency));
-    format!("{number} {currency}")
+    format!("{} {currency}", format_decimal(amount.into(), decimals(currency)))
 }
 
 /// Prints a result of [`parse`].

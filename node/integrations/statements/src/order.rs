@@ -20,8 +20,9 @@ pub struct Order {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Movement {
     pub kind: Kind,
-    /// The provider's id. It may be empty.
-    pub theirs: String,
+    /// It may be empty.
+    #[serde(rename = "theirs")]
+    pub provider_id: String,
     /// Minor units, signed as the merchant sees them.
     pub amount: i64,
     pub currency: String,
@@ -33,7 +34,6 @@ pub struct Movement {
     pub fee: Option<i64>,
 }
 
-/// The reason for a movement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -50,7 +50,9 @@ impl Order {
         self.is_paid |= other.is_paid;
         for new in other.movements {
             let same = self.movements.iter_mut().find(|old| {
-                [old.kind, new.kind] == [Kind::Charge; 2] && old.theirs == new.theirs && old.currency == new.currency
+                [old.kind, new.kind] == [Kind::Charge; 2]
+                    && old.provider_id == new.provider_id
+                    && old.currency == new.currency
             });
             if let Some(old) = same {
                 old.amount = old.amount.saturating_add(new.amount);

@@ -16,7 +16,6 @@ use crate::transfers::references::Text;
 use crate::{Difference, DifferenceKind, Item, Order, Row, Summary};
 use tally::Tally;
 
-/// The settings of a reconciliation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
     /// The start of the period in Unix time. The default is the start of the statements' first day.
@@ -56,7 +55,6 @@ impl Default for Options {
     }
 }
 
-/// The reason why a reconciliation could not finish.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("cannot read {}: {cause}", file.display())]
@@ -115,9 +113,9 @@ fn read_all(
     let (mut provider_days, mut bank_days) = (Days::default(), Days::default());
     for (file, path) in files.iter().enumerate() {
         let (mut has_period, mut has_wrong_total, mut written) = (false, false, Ok(()));
-        let mut add = |row, is_broken| {
+        let mut add = |entry: Entry| {
             if written.is_ok() {
-                written = join.add_row(&Entry { file, is_broken, row });
+                written = join.add_row(&entry);
             }
         };
         let reading = crate::source::read(path, options, mappings, |item| match item {
@@ -134,12 +132,11 @@ fn read_all(
                 tally.debits.record_failure(&row);
                 let days = if row.is_bank() { &mut bank_days } else { &mut provider_days };
                 days.add_row(&row, has_period);
-                add(row, false);
+                add(Entry { file, is_broken: false, row });
             }
             Item::Broken { line, cause, text } => {
                 tally.report(Difference::new(DifferenceKind::BrokenRow, cause.into_text()).with_location(path, line));
-                let row = Row { hints: text, ..Row::default() };
-                add(row, true);
+                add(Entry { file, is_broken: true, row: Row { hints: text, ..Row::default() } });
             }
             Item::WrongTotal { line, cause } => {
                 // One lost row spoils several totals.
@@ -163,6 +160,5 @@ fn read_all(
 }
 
 fn saved_ms(file: &Path) -> Option<u64> {
-    let saved = file.metadata().ok()?.modified().ok()?;
-    saved.duration_since(UNIX_EPOCH).ok()?.as_millis().try_into().ok()
+    file.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?.as_millis().try_into().ok()
 }

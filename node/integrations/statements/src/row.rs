@@ -37,8 +37,8 @@ pub struct Row {
     pub reference: String,
     /// Our reference of the refund, at Alipay and WeChat Pay.
     pub refund: String,
-    /// The provider's id of this movement.
-    pub theirs: String,
+    #[serde(rename = "theirs")]
+    pub provider_id: String,
     /// Further words that may name the order: the id of the original charge, or the text of a transfer.
     pub hints: String,
     pub at_ms: u64,
@@ -55,7 +55,6 @@ pub struct Row {
     pub is_paid_out: bool,
 }
 
-/// The reason for a row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RowKind {
@@ -106,7 +105,7 @@ impl Row {
         let words = self.hints.split(|c: char| c.is_whitespace() || ",;\"`".contains(c));
         // Short words of a transfer's text would match by chance.
         let words = words.map(|word| word.trim_end_matches('.')).filter(|word| !self.is_bank() || word.len() >= 6);
-        [self.reference.as_str(), &self.theirs].into_iter().chain(words).filter(|name| !name.is_empty()).take(64)
+        [self.reference.as_str(), &self.provider_id].into_iter().chain(words).filter(|name| !name.is_empty()).take(64)
     }
 
     pub(crate) fn describe(&self) -> String {

@@ -94,8 +94,7 @@ fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> 
             Ok(true)
         }
         _ => Err(io::Error::other(format!(
-            "the archive holds {} files besides summaries. Unpack it and pass each \
-             statement separately",
+            "the archive holds {} files besides summaries. Unpack it and pass each statement separately",
             statements.len()
         ))),
     }
@@ -146,8 +145,7 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
         && context.reading.mapping.is_some()
         && let Some(cell) = start.split([',', ';', '\t', '|', '"', '\r', '\n']).find(|it| !it.is_ascii())
     {
-        let note = onsale_units::message!("import.encoding", encoding.name(), cell);
-        context.reading.notes.push(note);
+        context.reading.notes.push(onsale_units::message!("import.encoding", encoding.name(), cell));
     }
     Ok(is_known)
 }

@@ -10,7 +10,6 @@ use serde::{Serialize, de::DeserializeOwned};
 pub(crate) const PARTITIONS: usize = 512;
 const CHUNK_BYTES: usize = 8192;
 
-/// Returns the partition of a key.
 pub(crate) fn partition_of(key: &str) -> usize {
     (xxhash_rust::xxh3::xxh3_64(key.as_bytes()) % PARTITIONS as u64) as usize
 }

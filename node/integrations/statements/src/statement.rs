@@ -80,13 +80,6 @@ pub enum BalanceCheck {
     Differ,
 }
 
-impl Statement {
-    /// Returns why nothing was read, if a required column is missing.
-    pub fn refusal(&self) -> Option<Message> {
-        self.reading.refusal()
-    }
-}
-
 impl Reading {
     /// Returns the check of the balances, the skipped rows and the notes, as lines for a terminal.
     pub fn lines(&self) -> Vec<String> {
@@ -110,7 +103,8 @@ impl Reading {
         balances.map(String::from).into_iter().chain(skipped).chain(self.notes.iter().map(Message::to_string)).collect()
     }
 
-    pub(crate) fn refusal(&self) -> Option<Message> {
+    /// Returns why nothing was read, if a required column is missing.
+    pub fn refusal(&self) -> Option<Message> {
         let proposal = self.mapping.as_ref().filter(|it| !it.missing.is_empty())?;
         let columns = proposal.columns.iter().take(30).map(|it| {
             let example = it.examples.first().filter(|_| it.heading.is_empty());
@@ -121,7 +115,7 @@ impl Reading {
     }
 }
 
-/// Reads a bank's file. A table that lacks a required column gives a proposal and a [`Statement::refusal`].
+/// Reads a bank's file. A table that lacks a required column gives a proposal and a [`Reading::refusal`].
 pub fn read(file: &[u8], options: &Options, mappings: &Mappings) -> io::Result<Statement> {
     let (mut unreadable, mut is_from_provider) = (Vec::new(), false);
     let mut emit = |item| {
@@ -140,7 +134,8 @@ pub fn read(file: &[u8], options: &Options, mappings: &Mappings) -> io::Result<S
         }
     };
     let mut context = Context::new(TimeZone::UTC, options, mappings, &mut emit);
-    (context.bytes_left, context.bookings) = (UNPACKED_BYTES_MAX, Some(Vec::new()));
+    context.bytes_left = UNPACKED_BYTES_MAX;
+    context.bookings = Some(Vec::new());
     let is_read = source::unpack(Cursor::new(file), &mut context)?;
     let (bookings, reading) = (context.bookings.unwrap_or_default(), context.reading);
     if !is_read && reading.refusal().is_none() {

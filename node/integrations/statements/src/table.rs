@@ -201,10 +201,7 @@ impl<'a> Cells<'a> {
     pub fn id(self, names: &str) -> Result<String, String> {
         let id = self.get(names);
         if id.contains('\u{fffd}') {
-            Err(format!(
-                "column {names}: {id:?} uses a different encoding from the start of the \
-                 file"
-            ))
+            Err(format!("column {names}: {id:?} uses a different encoding from the start of the file"))
         } else if is_rounded(id) {
             Err(format!("column {names}: a spreadsheet has rounded the id to {id}"))
         } else {

@@ -7,20 +7,7 @@ use jiff::tz::{Offset, TimeZone};
 pub const DAY_MS: u64 = 86_400_000;
 pub(crate) static BEIJING: TimeZone = TimeZone::fixed(Offset::constant(8));
 
-const MONTHS: [&str; 12] = [
-    "january",
-    "february",
-    "march",
-    "april",
-    "may",
-    "june",
-    "july",
-    "august",
-    "september",
-    "october",
-    "november",
-    "december",
-];
+const MONTHS: &str = "january february march april may june july august september october november december";
 
 /// The meaning of a date such as 01/09/2026.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +95,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     let [first, second, third] = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] else {
         return None;
     };
-    let month_index = |part: &str| MONTHS.iter().position(|name| part.len() >= 3 && name.starts_with(part));
+    let month_index = |part: &str| MONTHS.split(' ').position(|name| part.len() >= 3 && name.starts_with(part));
     // A month's name, a leading year or dots (always day-first) decide the order. Otherwise `order` does.
     let (year, month, day) = if month_index(first).is_some() {
         (third, first, second)

@@ -26,10 +26,10 @@ fn read(file: &str, rules: &[&str]) -> Statement {
 fn amounts(file: &str, rules: &[&str]) -> Vec<i64> {
     let read = read(file, rules);
     assert!(
-        read.unreadable.is_empty() && read.refusal().is_none(),
+        read.unreadable.is_empty() && read.reading.refusal().is_none(),
         "{file}: {:?} {:?}",
         read.unreadable,
-        read.refusal()
+        read.reading.refusal()
     );
     read.bookings.iter().map(|it| it.row.amount).collect()
 }
@@ -197,7 +197,7 @@ fn saved_mapping_applies_only_to_its_layout() {
     for header in ["", "Päivä;Viesti;Määrä\n"] {
         let file = format!("{header}@;Tickets;40,00\n@;Rent;-9,00");
         let unaided = read(&file, &[]);
-        assert!(unaided.refusal().unwrap().contains("date, amount, text"));
+        assert!(unaided.reading.refusal().unwrap().contains("date, amount, text"));
         assert_eq!(amounts(&file, &rules), [4000, -900]);
         let saved = Mappings {
             saved: [(unaided.reading.mapping.unwrap().layout, given(&rules).given)].into(),

@@ -1,6 +1,6 @@
 //! Plants discrepancies in sandbox statements, and checks that each yields one difference of the right kind.
 //!
-//! Orders are our records, and CSV rows are the payment provider's. `theirs` is the provider's transaction ID.
+//! Orders are our records, and CSV rows are the payment provider's.
 
 use onsale_statements::DifferenceKind::*;
 use onsale_statements::{Difference, DifferenceKind, Kind, Movement, Options, Order, Summary, reconcile};
@@ -13,7 +13,7 @@ const DAY: u64 = 86_400_000;
 fn order(name: &str, at_ms: u64) -> Order {
     let charge = Movement {
         kind: Kind::Charge,
-        theirs: format!("ch_{name}"),
+        provider_id: format!("ch_{name}"),
         amount: 5000,
         currency: "EUR".into(),
         at_ms,
@@ -27,7 +27,7 @@ fn refunded(name: &str, amount: i64, is_done: bool) -> Order {
     let mut order = order(name, NOON);
     order.movements.push(Movement {
         kind: Kind::Refund,
-        theirs: format!("ch_{name}/1"),
+        provider_id: format!("ch_{name}/1"),
         amount,
         is_done,
         fee: None,
@@ -111,7 +111,7 @@ fn ten_discrepancies_are_found_among_many_correct_payments() {
     assert!(message.contains("0.csv:13): column amount: \"5ooo\""));
     // The unmatched row `a` and the unmatched order `b` look alike, so `b` is proposed as the match.
     assert_eq!(diffs[1].proposal.as_deref(), Some("b, ch_b"));
-    assert_eq!(diffs[7].theirs, "ch_again");
+    assert_eq!(diffs[7].provider_id, "ch_again");
     assert_eq!((summary.rows, summary.matched), (30_011, 30_005));
     let json = serde_json::to_value(&summary).unwrap();
     assert_eq!(json["differences"]["with_us_only"], 1);

@@ -82,7 +82,7 @@ fn the_samples_give_the_expected_rows_in_every_form() {
             let field = |key: &str| expected[key].as_str().unwrap();
             let scaled = |key, by: f64| (field(key).parse::<f64>().unwrap() * by).round() as i64;
             assert_eq!(
-                json!([row.kind, row.theirs, row.currency]),
+                json!([row.kind, row.provider_id, row.currency]),
                 json!([field("kind"), field("theirs"), field("currency")])
             );
             assert_eq!((row.amount, row.fee_milli), (scaled("gross", 1e2), scaled("fee", -1e5)));
@@ -291,7 +291,7 @@ fn workbook_keeps_seconds_and_cents_and_drops_rounded_ids() {
         ("xl/s.xml", &sheet),
     ]);
     let row = &read(book).unwrap().0[0];
-    assert_eq!((&*row.reference, &*row.theirs, row.amount, row.at_ms), ("A", "", 4407, 1_788_278_390_000));
+    assert_eq!((&*row.reference, &*row.provider_id, row.amount, row.at_ms), ("A", "", 4407, 1_788_278_390_000));
 }
 
 #[test]

@@ -1,8 +1,14 @@
 //! Matches bank statements with awaited transfers.
 
-use onsale_statements::Options;
-use onsale_statements::transfers::Verdict::{self, *};
-use onsale_statements::transfers::{Expected, match_statement};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::{EventOrder, Excerpt, Reason, Status};
+use onsale_statements::transfers::book::{self, Draft, Transfers};
+use onsale_statements::transfers::lines;
+use onsale_statements::{Options, statement};
+
+use self::Verdict::*;
 
 const A: &str = "RF1834679ACDEFHJ";
 const B: &str = "RF10KMNPRTUVWXY3";
@@ -10,19 +16,76 @@ const OTHER_EVENT: &str = "RF35YXW9V7U6T4R3";
 /// A booking's name: the day, the amount, and its rank among equal bookings.
 const FIRST_BOOKING: &str = "2026-09-04/5000EUR/1";
 
+/// What becomes of a line, or of one order's share of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Verdict {
+    /// The money is to be recorded under this name.
+    New(String),
+    /// The booking is already recorded.
+    Known,
+    /// Staff have recorded this amount for it.
+    RecordedByHand(i64),
+    /// The money was reversed or refunded.
+    Returned,
+    /// A person must confirm the order.
+    Similar,
+    /// A person must divide the money between orders.
+    Ambiguous,
+    NoMatch,
+    Unreadable(String),
+}
+
 /// Matches a file against two orders of 50.00 each: order 0 has the reference `A`, and order 1 has `B`. Order 0 already
 /// has `bookings` (name, cents). Returns the order and the verdict for each line.
 fn verdicts(file: &str, bookings: &[(&str, i64)]) -> Vec<(Option<usize>, Verdict)> {
-    let expected = [(A, bookings), (B, &[][..])].map(|(reference, bookings)| Expected {
-        reference: reference.into(),
-        amount: 5000,
-        currency: "EUR".into(),
-        is_awaited: bookings.iter().map(|it| it.1).sum::<i64>() < 5000,
-        bookings: bookings.iter().map(|it| (it.0.into(), it.1)).collect(),
-    });
+    let transfers = Transfers::from_iter([(0, A, bookings), (1, B, &[][..])].map(|(id, reference, bookings)| {
+        let transfer = Transfer {
+            reference: reference.into(),
+            price: Money::new("EUR", 5000),
+            is_awaited: bookings.iter().map(|(_, cents)| cents).sum::<i64>() < 5000,
+            entries: bookings.iter().map(|&(name, cents)| (name.to_owned(), Money::new("EUR", cents))).collect(),
+            ..Transfer::default()
+        };
+        ((SaleId(1), OrderId(id)), transfer)
+    }));
     let options = Options { currency: Some("EUR".into()), ..Options::default() };
-    let findings = match_statement(file.as_bytes(), &options, &expected).unwrap();
-    Vec::from_iter(findings.into_iter().map(|it| (it.order, it.verdict)))
+    let statement = statement::read(file.as_bytes(), &options, &Default::default()).unwrap();
+    assert!(statement.reading.refusal().is_none(), "{file}");
+    let lines = lines::lines(file.as_bytes(), &statement, &transfers);
+    let mut verdicts =
+        Vec::from_iter(statement.unreadable.into_iter().map(|it| (None, Unreadable(it.cause.into_text()))));
+    let position = |(_, OrderId(id)): EventOrder| Some(id as usize);
+    let mut draft = Draft::new(Excerpt::default(), &transfers);
+    for (line, number) in lines.iter().zip(draft.add_statement(&lines)) {
+        let Some(booking) = number.map(|number| draft.get(number)) else {
+            continue;
+        };
+        for share in &booking.shares {
+            let verdict = if book::is_manual(&share.name) {
+                RecordedByHand(share.amount)
+            } else if transfers[&share.order].has(&share.name) {
+                Known
+            } else {
+                New(share.name.clone())
+            };
+            verdicts.push((position(share.order), verdict));
+        }
+        let verdict = match booking.reason() {
+            None if booking.status == Status::Recorded => continue,
+            None | Some(Reason::Returned | Reason::Debit) => Returned,
+            Some(Reason::NoMatch | Reason::OtherEvent) => NoMatch,
+            Some(Reason::Ambiguous) => Ambiguous,
+            Some(Reason::Similar | Reason::Refused) => Similar,
+            Some(Reason::Duplicate) => draft.manual_amount(booking).map_or(Similar, RecordedByHand),
+        };
+        if line.parts.is_empty() {
+            verdicts.push((None, verdict.clone()));
+        }
+        for part in line.parts.iter().filter(|it| book::lacks_share(booking, it.order)) {
+            verdicts.push((position(part.order), verdict.clone()));
+        }
+    }
+    verdicts
 }
 
 fn csv(amount: &str, text: &str) -> String {

@@ -28,7 +28,6 @@ pub struct PemPair {
     pub key: String,
 }
 
-/// The subject of a new certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// A node, as it authenticates to other nodes.
@@ -63,15 +62,6 @@ impl From<rcgen::Error> for IssueError {
 pub enum CaKind {
     Nodes,
     Callers,
-}
-
-impl CaKind {
-    fn owner(self) -> Owner {
-        match self {
-            CaKind::Nodes => Owner::Nodes,
-            CaKind::Callers => Owner::Callers,
-        }
-    }
 }
 
 /// A CA with its signing key.
@@ -147,12 +137,12 @@ impl Authority {
 /// Returns a CA's parameters. They are deterministic, so that certificates issued later name the same issuer.
 fn authority_params(kind: CaKind, cluster: &str) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
-    let name = Name { cluster: cluster.to_owned(), owner: kind.owner() };
-    params.subject_alt_names = vec![uri(&name)?];
-    params.distinguished_name = common_name(match kind {
-        CaKind::Nodes => format!("{cluster} nodes"),
-        CaKind::Callers => format!("{cluster} callers"),
-    });
+    let (owner, label) = match kind {
+        CaKind::Nodes => (Owner::Nodes, "nodes"),
+        CaKind::Callers => (Owner::Callers, "callers"),
+    };
+    params.subject_alt_names = vec![uri(&Name { cluster: cluster.to_owned(), owner })?];
+    params.distinguished_name = common_name(format!("{cluster} {label}"));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     Ok(params)
@@ -166,8 +156,7 @@ fn common_name(name: String) -> DistinguishedName {
 
 fn validity(now_s: u64, days: u64) -> (time::OffsetDateTime, time::OffsetDateTime) {
     let at = |seconds| date_time_ymd(1970, 1, 1) + Duration::from_secs(seconds);
-    let start = at(now_s.saturating_sub(BACKDATE_S));
-    (start, at(now_s + days * DAY_S))
+    (at(now_s.saturating_sub(BACKDATE_S)), at(now_s + days * DAY_S))
 }
 
 fn dns(host: &str) -> Result<SanType, IssueError> {
@@ -178,6 +167,5 @@ fn dns(host: &str) -> Result<SanType, IssueError> {
 
 fn uri(name: &Name) -> Result<SanType, IssueError> {
     let uri = name.uri();
-    let name = Ia5String::try_from(uri.as_str());
-    name.map(SanType::URI).map_err(|_| IssueError::Name(uri))
+    Ia5String::try_from(uri.as_str()).map(SanType::URI).map_err(|_| IssueError::Name(uri))
 }

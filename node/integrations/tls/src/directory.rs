@@ -31,7 +31,6 @@ pub(crate) const PEER_KEY: &str = "peer.key";
 pub(crate) const SERVER_CERTIFICATE: &str = "server.pem";
 pub(crate) const SERVER_KEY: &str = "server.key";
 
-/// A node's TLS settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsSettings {
     pub directory: PathBuf,
@@ -39,7 +38,7 @@ pub struct TlsSettings {
     pub server: Option<(PathBuf, PathBuf)>,
     pub node: u64,
     /// Whether to accept plaintext connections, and to fall back on plaintext for nodes that have no TLS yet.
-    pub takes_plain: bool,
+    pub allows_plaintext: bool,
 }
 
 /// An unusable certificate or key file, with the reason and the remedy.
@@ -50,11 +49,9 @@ pub struct LoadError {
     pub why: String,
 }
 
-/// The expiry time of a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Expiry {
     pub certificate: &'static str,
-    /// Unix seconds.
     pub ends_s: u64,
 }
 
@@ -217,10 +214,7 @@ impl Files {
         let chain = &peer.cert;
         match Name::of(&chain[0]).map(|name| name.owner) {
             Some(Owner::Node(id)) if id == node => {}
-            Some(Owner::Node(id)) => {
-                let reason = format!("belongs to node {id}, but this is node {node}");
-                return Err(invalid(reason));
-            }
+            Some(Owner::Node(id)) => return Err(invalid(format!("belongs to node {id}, but this is node {node}"))),
             _ => return Err(invalid("does not contain a node ID".into())),
         }
         let roots = self.chain(NODE_CA_FILE)?;
@@ -238,12 +232,10 @@ impl Files {
             }
             Err(webpki::Error::CertNotValidYet { not_before, .. }) => {
                 let date = format_date(not_before);
-                let reason = format!("is not valid until {date}. Check this machine's clock");
-                Err(self.error(PEER_CERTIFICATE, reason))
+                Err(self.error(PEER_CERTIFICATE, format!("is not valid until {date}. Check this machine's clock")))
             }
             Err(webpki::Error::UnknownIssuer | webpki::Error::InvalidSignatureForPublicKey) => {
-                let reason = format!("was not signed by the CA in {NODE_CA_FILE}, so it belongs to another cluster");
-                Err(invalid(reason))
+                Err(invalid(format!("was not signed by the CA in {NODE_CA_FILE}, so it belongs to another cluster")))
             }
             Err(error) => Err(invalid(error.to_string())),
         }

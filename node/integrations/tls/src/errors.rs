@@ -24,14 +24,10 @@ pub(crate) fn describe(error: &Error) -> String {
         Error::InvalidCertificate(error) => describe_certificate_error(error),
         Error::AlertReceived(alert) => describe_alert(*alert),
         Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
-            "does not match its private key. Copy both files, or create both with `onsale \
-             certs node`"
-                .into()
+            "does not match its private key. Copy both files, or create both with `onsale certs node`".into()
         }
         Error::NoCertificatesPresented => {
-            "the other end presented no certificate. Check that it uses TLS and has a node \
-             certificate"
-                .into()
+            "the other end presented no certificate. Check that it uses TLS and has a node certificate".into()
         }
         Error::InvalidMessage(_) => "the other end does not use TLS".into(),
         other => other.to_string(),
@@ -45,8 +41,7 @@ fn describe_certificate_error(error: &CertificateError) -> String {
             format!("the other end's certificate expired on {date}. {RENEW}")
         }
         CertificateError::NotValidYetContext { not_before, .. } => format!(
-            "the other end's certificate is not valid until {}. Check the clocks of both \
-             machines",
+            "the other end's certificate is not valid until {}. Check the clocks of both machines",
             format_date(*not_before)
         ),
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
@@ -78,9 +73,7 @@ fn describe_alert(alert: AlertDescription) -> String {
             format!("was signed by a CA that the other end does not trust. {RENEW}")
         }
         AlertDescription::CertificateRequired => "is missing, and only nodes may connect to that address".into(),
-        AlertDescription::BadCertificate | AlertDescription::AccessDenied => {
-            format!("was not accepted. {RENEW}")
-        }
+        AlertDescription::BadCertificate | AlertDescription::AccessDenied => format!("was not accepted. {RENEW}"),
         other => return format!("the other end aborted the TLS connection: {other:?}"),
     };
     format!("the other end refused the connection: our certificate {reason}")

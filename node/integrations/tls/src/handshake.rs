@@ -28,7 +28,6 @@ const HANDSHAKE: u8 = 0x16;
 const TLS_REQUIRED: &[u8] = b"HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n\
     This address requires TLS: use https://\n";
 
-/// The listeners of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listener {
     /// For other nodes, with mutual TLS.
@@ -38,19 +37,20 @@ pub enum Listener {
     Http,
 }
 
-pub(crate) fn accept_all(tls: Arc<Tls>, listener: Listener, incoming: Incoming) -> Incoming {
-    let handshakes = incoming.map(move |accepted| {
-        let tls = Arc::clone(&tls);
-        async move {
-            let accepted = accepted?;
-            let task = tokio::spawn(async move { tls.accept(listener, accepted).await });
-            task.await.map_err(io::Error::other)?
-        }
-    });
-    handshakes.buffer_unordered(CONCURRENT_MAX).boxed()
-}
-
 impl Tls {
+    /// Performs the handshake on each incoming connection. A failed handshake yields an error item.
+    pub fn accept_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
+        let tls = Arc::clone(self);
+        let handshakes = incoming.map(move |accepted| {
+            let tls = Arc::clone(&tls);
+            async move {
+                let accepted = accepted?;
+                tokio::spawn(async move { tls.accept(listener, accepted).await }).await.map_err(io::Error::other)?
+            }
+        });
+        handshakes.buffer_unordered(CONCURRENT_MAX).boxed()
+    }
+
     /// Performs the handshake, and returns the decrypted connection with the identity from the client's certificate.
     pub async fn accept(&self, listener: Listener, accepted: InboundConnection) -> io::Result<InboundConnection> {
         let result = tokio::time::timeout(TIMEOUT, self.handshake(listener, accepted)).await;
@@ -87,7 +87,7 @@ impl Tls {
     }
 
     async fn accept_plain(&self, listener: Listener, mut io: Peeked) -> io::Result<InboundConnection> {
-        if self.settings.takes_plain {
+        if self.settings.allows_plaintext {
             return Ok(InboundConnection::plain(io));
         }
         if listener == Listener::Http {

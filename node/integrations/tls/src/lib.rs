@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use onsale_cluster::components::{Incoming, Net, WallClock};
+use onsale_cluster::components::{Net, WallClock};
 use onsale_units::lock;
 use rustls::crypto::CryptoProvider;
 
@@ -113,10 +113,8 @@ impl Tls {
         self.current.load().expiries.clone()
     }
 
-    /// Returns the error of the last reload, if it failed.
     pub fn last_reload_error(&self) -> Option<LoadError> {
-        let loaded = lock(&self.loaded);
-        loaded.error.clone()
+        lock(&self.loaded).error.clone()
     }
 
     /// Returns the number of connections refused since startup.
@@ -132,10 +130,5 @@ impl Tls {
     /// Wraps a network in TLS for forwarding HTTP requests to other nodes.
     pub fn wrap_forwarding_net(self: &Arc<Self>, net: Arc<dyn Net>) -> Arc<dyn Net> {
         Arc::new(TlsNet { net, tls: Arc::clone(self), target: Target::Http })
-    }
-
-    /// Performs the handshake on each incoming connection. A failed handshake yields an error item.
-    pub fn accept_all(self: &Arc<Self>, listener: Listener, incoming: Incoming) -> Incoming {
-        handshake::accept_all(Arc::clone(self), listener, incoming)
     }
 }

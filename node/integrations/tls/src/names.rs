@@ -42,8 +42,7 @@ impl Name {
 
     /// Extracts the name from a certificate. Returns `None` if it has no Onsale URI.
     pub fn of(certificate: &CertificateDer<'_>) -> Option<Name> {
-        let certificate = EndEntityCert::try_from(certificate).ok()?;
-        certificate.valid_uri_names().find_map(Name::parse)
+        EndEntityCert::try_from(certificate).ok()?.valid_uri_names().find_map(Name::parse)
     }
 
     fn parse(uri: &str) -> Option<Name> {

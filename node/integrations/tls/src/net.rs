@@ -24,7 +24,6 @@ pub(crate) enum Target {
     Http,
 }
 
-/// A network between nodes, wrapped in TLS.
 pub(crate) struct TlsNet {
     pub(crate) net: Arc<dyn Net>,
     pub(crate) tls: Arc<Tls>,
@@ -41,10 +40,11 @@ impl Net for TlsNet {
         };
         let io = self.net.dial(address).await?;
         let name = ServerName::try_from(PEER_DNS_NAME).map_err(io::Error::other)?;
-        let connector = TlsConnector::from(Arc::clone(config));
-        match connector.connect(name, io).await {
+        match TlsConnector::from(Arc::clone(config)).connect(name, io).await {
             Ok(stream) => Ok(Box::new(stream)),
-            Err(error) if self.tls.settings.takes_plain && is_plaintext_peer(&error) => self.net.dial(address).await,
+            Err(error) if self.tls.settings.allows_plaintext && is_plaintext_peer(&error) => {
+                self.net.dial(address).await
+            }
             Err(error) => Err(io::Error::new(error.kind(), explain(&error))),
         }
     }

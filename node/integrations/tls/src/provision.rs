@@ -24,8 +24,7 @@ pub enum Failed {
     #[error("{}: {source}", path.display())]
     Certificate { path: PathBuf, source: IssueError },
     #[error("{} already contains a CA. Issue certificates from it with `onsale certs node`", .0.display())]
-    /// The directory already has a CA.
-    There(PathBuf),
+    CaExists(PathBuf),
 }
 
 /// A cluster's two CAs and their directory.
@@ -39,11 +38,11 @@ impl Authorities {
     /// Creates new CAs. It never overwrites existing ones, which would invalidate every certificate they issued.
     pub fn make(dir: &Path, cluster: &str, now_s: u64) -> Result<Authorities, Failed> {
         if dir.join(NODES_KEY).exists() {
-            return Err(Failed::There(dir.to_owned()));
+            return Err(Failed::CaExists(dir.to_owned()));
         }
         std::fs::create_dir_all(dir).map_err(io_error(dir))?;
-        let make = |signs, certificate: &str, key: &str| {
-            let (authority, pair) = Authority::make(signs, cluster, now_s).map_err(issue_error(dir))?;
+        let make = |kind, certificate: &str, key: &str| {
+            let (authority, pair) = Authority::make(kind, cluster, now_s).map_err(issue_error(dir))?;
             write_pair(dir, &pair, certificate, key)?;
             Ok(authority)
         };
@@ -55,11 +54,7 @@ impl Authorities {
 
     pub fn read(dir: &Path) -> Result<Authorities, Failed> {
         let read = |certificate: &str, key: &str| {
-            let text = |name: &str| {
-                let path = dir.join(name);
-                onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
-                    .map_err(io_error(&path))
-            };
+            let text = |name: &str| read_text(&dir.join(name));
             let pair = PemPair { certificate: text(certificate)?, key: text(key)? };
             Authority::read(&pair).map_err(issue_error(&dir.join(certificate)))
         };
@@ -76,17 +71,12 @@ impl Authorities {
         std::fs::create_dir_all(&dir).map_err(io_error(&dir))?;
         let hosts = self.hosts(&dir, hosts)?;
         for name in [NODE_CA_FILE, CALLER_CA_FILE] {
-            let path = self.dir.join(name);
-            let text = onsale_units::file::read_to_string(&path, onsale_units::file::SETTINGS_BYTES_MAX)
-                .map_err(io_error(&path))?;
             let path = dir.join(name);
-            write(&path, &text).map_err(io_error(&path))?;
+            write(&path, &read_text(&self.dir.join(name))?).map_err(io_error(&path))?;
         }
         let issue = |subject| self.nodes.issue(&subject, now_s, VALIDITY_DAYS).map_err(issue_error(&dir));
-        let server = issue(Subject::Hosts(hosts))?;
-        write_pair(&dir, &server, SERVER_CERTIFICATE, SERVER_KEY)?;
-        let peer = issue(Subject::Node(id))?;
-        write_pair(&dir, &peer, PEER_CERTIFICATE, PEER_KEY)?;
+        write_pair(&dir, &issue(Subject::Hosts(hosts))?, SERVER_CERTIFICATE, SERVER_KEY)?;
+        write_pair(&dir, &issue(Subject::Node(id))?, PEER_CERTIFICATE, PEER_KEY)?;
         Ok(dir)
     }
 
@@ -95,8 +85,7 @@ impl Authorities {
         let dir = self.dir.join(format!("key-{key_id}"));
         std::fs::create_dir_all(&dir).map_err(io_error(&dir))?;
         let subject = Subject::Key(key_id.to_owned());
-        let pair = self.callers.issue(&subject, now_s, VALIDITY_DAYS);
-        let pair = pair.map_err(issue_error(&dir))?;
+        let pair = self.callers.issue(&subject, now_s, VALIDITY_DAYS).map_err(issue_error(&dir))?;
         write_pair(&dir, &pair, CALLER_CERTIFICATE, CALLER_KEY)?;
         Ok(dir)
     }
@@ -131,6 +120,10 @@ fn write_pair(dir: &Path, pair: &PemPair, certificate: &str, key: &str) -> Resul
         write(&path, text).map_err(io_error(&path))?;
     }
     Ok(())
+}
+
+fn read_text(path: &Path) -> Result<String, Failed> {
+    onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX).map_err(io_error(path))
 }
 
 fn io_error(path: &Path) -> impl Fn(io::Error) -> Failed {

@@ -21,7 +21,7 @@ fn now_s() -> u64 {
 }
 
 fn settings(dir: &Path, node: u64) -> TlsSettings {
-    TlsSettings { directory: dir.to_owned(), server: None, node, takes_plain: false }
+    TlsSettings { directory: dir.to_owned(), server: None, node, allows_plaintext: false }
 }
 
 /// The certificates of a three-node cluster, in a temporary directory.
@@ -249,7 +249,7 @@ async fn plaintext_is_accepted_only_during_migration() {
     assert!(response.contains("use https://"), "{response}");
     assert!(result.unwrap().is_err());
 
-    let migrating = TlsSettings { takes_plain: true, ..settings(&certs.path(3), 3) };
+    let migrating = TlsSettings { allows_plaintext: true, ..settings(&certs.path(3), 3) };
     let node_3 = Tls::open(migrating, Arc::new(SystemWallClock)).unwrap();
     let (address, incoming) = listen(&Tcp).await;
     let mut incoming = node_3.accept_all(Listener::Peers, incoming);

@@ -26,7 +26,9 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 const LINES_PER_PAGE: usize = 5_000;
 
-pub(crate) struct Accounts(pub Partners);
+pub(crate) struct Accounts {
+    pub partners: Partners,
+}
 
 pub(crate) fn account_error(error: AccountError) -> Status {
     match error {
@@ -35,13 +37,12 @@ pub(crate) fn account_error(error: AccountError) -> Status {
     }
 }
 
-/// The rpcs of `AccountService`.
 impl Accounts {
     pub async fn read_feed(&self, request: Request<pb::ReadFeedRequest>) -> Result<pb::ReadFeedResponse, Status> {
-        let account = Account::of(&self.0.admit_report(&request)?);
-        let deadline = deadline::for_call(request.metadata(), self.0.config.timeout)?;
+        let account = Account::of(&self.partners.admit_report(&request)?);
+        let deadline = self.partners.deadline(&request)?;
         let pb::ReadFeedRequest { position, limit } = request.into_inner();
-        let page = account.read_feed(&*self.0.router, &position, limit, deadline);
+        let page = account.read_feed(&*self.partners.router, &position, limit, deadline);
         page.await.map_err(account_error)
     }
 
@@ -49,20 +50,20 @@ impl Accounts {
         &self,
         request: Request<pb::WatchFeedRequest>,
     ) -> Result<BoxStream<'static, Result<pb::WatchFeedResponse, Status>>, Status> {
-        let caller = self.0.admit_report(&request)?;
+        let caller = self.partners.admit_report(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
-        let watch = Watch {
-            router: Arc::clone(&self.0.router),
+        let watch = FeedWatch {
+            router: Arc::clone(&self.partners.router),
             account: Account::of(&caller),
             position: request.into_inner().position,
             caught_up_at: None,
         };
-        let end = partner_stream_end(&self.0, Method::WATCH_FEED, caller, None, timeout);
+        let end = partner_stream_end(&self.partners, Method::WATCH_FEED, caller, None, timeout);
         // The first page is read now, so that "now" is fixed by the time that the call returns.
         let (first, watch) = watch.next().await?;
         let rest = futures::stream::try_unfold(watch, |watch| async move { watch.next().await.map(Some) });
         let pages = futures::stream::iter([Ok(first)]).chain(rest).boxed();
-        let mut meter = CallMeter::begin(&self.0.metrics, Method::WATCH_FEED);
+        let mut meter = CallMeter::begin(&self.partners.metrics, Method::WATCH_FEED);
         let pages = until_ended(pages, end).inspect_err(move |status| meter.set_code(status.code()));
         Ok(pages.boxed())
     }
@@ -71,14 +72,15 @@ impl Accounts {
         &self,
         request: Request<pb::GetStatementRequest>,
     ) -> Result<pb::GetStatementResponse, Status> {
-        let account = Account::of(&self.0.admit_report(&request)?);
+        let account = Account::of(&self.partners.admit_report(&request)?);
         let deadline = deadline::for_call(request.metadata(), STATEMENT_TIMEOUT)?;
         let message = request.into_inner();
-        let [from, until] = [message.from, message.until].map(|it| Some(it).filter(|it| !it.trim().is_empty()));
+        let [from, until] = [message.from, message.until].map(|day| (!day.trim().is_empty()).then_some(day));
         let period = LocalPeriod { from, until };
-        let lines = account.statement(&*self.0.router, &period, message.test_mode, deadline);
+        let lines = account.statement(&*self.partners.router, &period, message.test_mode, deadline);
         let mut lines = lines.await.map_err(account_error)?;
         let totals = totals(&lines);
+        // The totals cover all pages. A page ends between two events.
         lines.retain(|line| line.event_id >= message.from_event_id);
         let next = lines.get(LINES_PER_PAGE).map(|line| line.event_id);
         lines.retain(|line| next.is_none_or(|next| line.event_id < next));
@@ -86,7 +88,7 @@ impl Accounts {
     }
 }
 
-struct Watch {
+struct FeedWatch {
     router: Arc<dyn Router>,
     account: Account,
     position: String,
@@ -94,8 +96,9 @@ struct Watch {
     caught_up_at: Option<Instant>,
 }
 
-impl Watch {
-    async fn next(mut self) -> Result<(pb::WatchFeedResponse, Watch), Status> {
+impl FeedWatch {
+    /// Polls until there are entries to send, or a heartbeat is due.
+    async fn next(mut self) -> Result<(pb::WatchFeedResponse, FeedWatch), Status> {
         let mut pause = PAUSE_MIN;
         loop {
             if self.caught_up_at.is_some() {

@@ -5,8 +5,8 @@
 //! `privacy::seal` encrypts first.
 
 mod gifts;
-mod other_date;
-mod quotes;
+pub(crate) mod other_date;
+pub(crate) mod quotes;
 mod terms;
 mod waitlist;
 
@@ -43,17 +43,16 @@ impl AfterSale {
         AfterSale { sales: Sales::new(port.clone()), port }
     }
 
-    /// Runs `local` on the sale if this node is its leader. Otherwise, forwards the request.
+    /// Runs `local` on the sale, with the time in milliseconds, if this node leads it. Otherwise, forwards the request.
     async fn read<M: Rpc<Response = T>, T: Send + 'static>(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         request: Request<M>,
         local: fn(&Sale, M, ReaderIdentity, u64) -> Result<T, Status>,
     ) -> Result<T, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
-        let sale = SaleId(event_id);
-        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+        match reads::find_replica(&self.port, reader, event_id, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await,
             Location::Local(replica) => {
                 reads::prove_leadership(&replica, deadline).await?;
@@ -100,7 +99,7 @@ fn list_offers(
         let ticket = sale.ticket(number).ok()?;
         sale.check_resellable(&ticket, Some(channel), now_ms).ok()?;
         let price = sale.ticket_record(number)?.offer?.price;
-        let turn = sale.resale_turn(number);
+        let reservation = sale.resale_turn(number);
         Some(pb::Offer {
             ticket: TicketId::short(number),
             ticket_type: sale.ticket_class(&ticket).kind.to_owned(),
@@ -108,8 +107,8 @@ fn list_offers(
             trip: (ticket.trip).and_then(|trip| crate::inventory::trip_message(sale, trip)),
             price,
             total: sale.resale_total(&ticket, price).unwrap_or(price),
-            is_taken: sale.has_pending_resale(number, now_ms) || turn.is_some() && buyer.is_none(),
-            reserved_until_ms: turn.map_or(0, |turn| turn.until_ms),
+            is_taken: sale.has_pending_resale(number, now_ms) || (reservation.is_some() && buyer.is_none()),
+            reserved_until_ms: reservation.map_or(0, |reservation| reservation.until_ms),
         })
     });
     Ok(pb::ListOffersResponse {
@@ -146,49 +145,30 @@ impl AfterSale {
         &self,
         request: Request<pb::QuoteReturnRequest>,
     ) -> Result<pb::QuoteReturnResponse, Status> {
-        self.read(request.get_ref().event_id, request, quote_return).await
+        self.read(SaleId(request.get_ref().event_id), request, quote_return).await
     }
 
     pub async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> Result<pb::GetTermsResponse, Status> {
-        self.read(request.get_ref().event_id, request, terms::get).await
-    }
-
-    pub async fn quote_deal(&self, request: Request<pb::QuoteDealRequest>) -> Result<pb::QuoteDealResponse, Status> {
-        quotes::deal_or_gift_card(&self.port, request).await
-    }
-
-    pub async fn quote_date_exchange(
-        &self,
-        request: Request<pb::QuoteDateExchangeRequest>,
-    ) -> Result<pb::QuoteDateExchangeResponse, Status> {
-        other_date::quote(&self.port, request).await
-    }
-
-    pub async fn exchange_date(
-        &self,
-        mut request: Request<pb::ExchangeDateRequest>,
-    ) -> Result<pb::ExchangeDateResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        other_date::exchange(&self.port, request).await
+        self.read(SaleId(request.get_ref().event_id), request, terms::get).await
     }
 
     pub async fn quote_resale(
         &self,
         request: Request<pb::QuoteResaleRequest>,
     ) -> Result<pb::QuoteResaleResponse, Status> {
-        self.read(request.get_ref().event_id, request, quotes::resale).await
+        self.read(SaleId(request.get_ref().event_id), request, quotes::resale).await
     }
 
     pub async fn list_offers(&self, request: Request<pb::ListOffersRequest>) -> Result<pb::ListOffersResponse, Status> {
-        self.read(request.get_ref().event_id, request, list_offers).await
+        self.read(SaleId(request.get_ref().event_id), request, list_offers).await
     }
 
     pub async fn get_case(&self, request: Request<pb::GetCaseRequest>) -> Result<pb::GetCaseResponse, Status> {
-        self.read(request.get_ref().event_id, request, get_case).await
+        self.read(SaleId(request.get_ref().event_id), request, get_case).await
     }
 
     pub async fn get_group(&self, request: Request<pb::GetGroupRequest>) -> Result<pb::GetGroupResponse, Status> {
-        self.read(request.get_ref().event_id, request, |sale, message, reader, now_ms| {
+        self.read(SaleId(request.get_ref().event_id), request, |sale, message, reader, now_ms| {
             crate::inventory::group(sale, message, reader.partner, now_ms)
         })
         .await
@@ -214,8 +194,7 @@ impl AfterSale {
         // No payment page is needed if the partner has taken the money, or allows only a total of zero.
         let order_to_pay =
             message.order.as_mut().filter(|_| message.payment_reference.is_empty() && message.total_max != Some(0));
-        let page = order_to_pay.map(|order| Page::new(order, partners));
-        let page = page.transpose().map_err(status::bad_request)?;
+        let page = order_to_pay.map(|order| Page::new(order, partners)).transpose().map_err(status::bad_request)?;
         if let Some(order) = &request.get_ref().order {
             contacts::store_for_payment(&self.port, &request, "order.", order, Vec::new()).await?;
             if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
@@ -229,8 +208,7 @@ impl AfterSale {
             // Seats in the result mean that the deal is complete, with nothing left to pay.
             _ if !seats.is_empty() => None,
             (Some(AnswerDetail::Payment(payment)), Some(page)) => Some(page.open(partners, *payment).await?),
-            // The payment ended so long ago that the sale no longer stores it.
-            _ => return Err(status::refused(Rejection::UnknownPayment)),
+            _ => return Err(status::payment_forgotten()),
         };
         let order = result.message.order.unwrap_or_default();
         Ok(pb::MakeDealResponse {
@@ -253,24 +231,6 @@ impl AfterSale {
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
         Ok(pb::GiveTicketResponse { log_index })
-    }
-
-    pub async fn offer_gift(
-        &self,
-        mut request: Request<pb::OfferGiftRequest>,
-    ) -> Result<pb::OfferGiftResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.offer(request).await?;
-        Ok(pb::OfferGiftResponse { log_index })
-    }
-
-    pub async fn accept_gift(
-        &self,
-        mut request: Request<pb::AcceptGiftRequest>,
-    ) -> Result<pb::AcceptGiftResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.accept(request).await?;
-        Ok(pb::AcceptGiftResponse { log_index })
     }
 
     pub async fn recall_gift(&self, request: Request<pb::RecallGiftRequest>) -> Result<pb::RecallGiftResponse, Status> {
@@ -299,7 +259,7 @@ impl AfterSale {
         &self,
         request: Request<pb::GetWaitlistPlaceRequest>,
     ) -> Result<pb::GetWaitlistPlaceResponse, Status> {
-        self.read(request.get_ref().event_id, request, waitlist::place).await
+        self.read(SaleId(request.get_ref().event_id), request, waitlist::place).await
     }
 
     pub async fn offer_ticket(
@@ -330,15 +290,6 @@ impl AfterSale {
         let result = self.sales.execute(request).await?;
         Seasons::new(self.port.clone()).share_contact(&call, &result).await?;
         Ok(pb::DescribeOrderResponse { log_index: result.log_index })
-    }
-
-    pub async fn set_answers(
-        &self,
-        mut request: Request<pb::SetAnswersRequest>,
-    ) -> Result<pb::SetAnswersResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = crate::answers::set(&self.port, request).await?;
-        Ok(pb::SetAnswersResponse { log_index })
     }
 
     pub async fn ask_reminder(

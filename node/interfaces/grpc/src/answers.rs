@@ -1,4 +1,4 @@
-//! Shows partners an event's questions, and checks and encrypts their answers.
+//! The questions that an organiser asks buyers at checkout: lists them, and checks and encrypts the answers.
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
@@ -16,15 +16,18 @@ use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{execute_command, parse_id};
-use crate::{CallCategory, Port, peer, status};
+use crate::{CallCategory, Port, peer, references, status};
 
-/// Serves `SetAnswers`, and returns the log index.
-pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) -> Result<u64, Status> {
+pub(crate) async fn set(
+    port: &Port,
+    mut request: Request<pb::SetAnswersRequest>,
+) -> Result<pb::SetAnswersResponse, Status> {
+    references::accept(port, &mut request).await?;
     let (call, message) = (Call::new(&request), request.into_inner());
-    let event_id = message.event_id;
+    let event_id = SaleId(message.event_id);
     let order = OrderId(parse_id("order_id", &message.order_id)?);
-    let given = message.answers.into_iter().map(NewAnswer::from);
-    let (given, mut answers) = (Vec::from_iter(given), Vec::new());
+    let given = Vec::from_iter(message.answers.into_iter().map(NewAnswer::from));
+    let mut answers = Vec::new();
     for (place, person) in check(&questions(port, &call, event_id).await?, &given)? {
         answers.push((place, seal_person(port, &call, event_id, &person).await?));
     }
@@ -33,14 +36,14 @@ pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) ->
         key: Some(message.idempotency_key.to_vec()),
         service: Service::SetAnswers { order, answers },
     };
-    Ok(execute_command(port, &call, command).await?.log_index)
+    Ok(pb::SetAnswersResponse { log_index: execute_command(port, &call, command).await?.log_index })
 }
 
 /// Returns a checkout's holders, followed by its checked answers.
 pub(crate) async fn check_checkout(
     port: &Port,
     call: &Call,
-    event_id: u64,
+    event_id: SaleId,
     checkout: &Checkout,
 ) -> Result<Vec<(u16, Person)>, Status> {
     let mut checked = checkout.holders.clone();
@@ -56,7 +59,7 @@ pub(crate) async fn check_checkout(
 
 /// Refuses answers among which a required one is missing. The built-in shop has checked that in its form, so its
 /// checkouts need not wait for the leader.
-async fn check_required(port: &Port, call: &Call, event_id: u64, checkout: &Checkout) -> Result<(), Status> {
+async fn check_required(port: &Port, call: &Call, event_id: SaleId, checkout: &Checkout) -> Result<(), Status> {
     let partners = port.partners()?;
     let (router, caller) = (&*partners.router, partners.caller(&call.new_request(()))?);
     let (Some(customers), Some(hold)) = (Customers::of(router), checkout.hold) else {
@@ -65,31 +68,32 @@ async fn check_required(port: &Port, call: &Call, event_id: u64, checkout: &Chec
     if is_own_shop(router.cluster(), caller.partner) {
         return Ok(());
     }
-    let ask = NodeCall::Unanswered { hold, answered: answers::answered(&checkout.answers) };
-    match customers.ask_event::<Option<String>>(SaleId(event_id), ask).await {
+    let query = NodeCall::Unanswered { hold, answered: answers::answered(&checkout.answers) };
+    match customers.ask_event::<Option<String>>(event_id, query).await {
         Ok(None) => Ok(()),
         Ok(Some(label)) => Err(status::bad_field("answers", answers::missing(&label).into_text())),
         Err(_) => Err(status::no_leader()),
     }
 }
 
+/// Validates answers, and groups them by place. Each group is stored like a person's data.
 fn check(questions: &[Question], given: &[NewAnswer]) -> Result<Vec<(u16, Person)>, Status> {
     let places = answers::apply(questions, &[], given);
     let places = places.map_err(|reason| status::bad_field("answers", reason.into_text()))?;
     Ok(Vec::from_iter(places.into_iter().map(|(place, all)| (place, Person::from_answers(all)))))
 }
 
-async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Question>, Status> {
+async fn questions(port: &Port, call: &Call, event_id: SaleId) -> Result<Vec<Question>, Status> {
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &call.new_request(()))?;
-    match reads::find_replica(port, reader, SaleId(event_id), Consistency::Any, deadline).await? {
+    match reads::find_replica(port, reader, event_id, Consistency::Any, deadline).await? {
         Location::Local(replica) => {
             let read = replica.read_now(|sale, _| sale.options().questions.clone());
             reads::await_local(deadline, read).await
         }
         Location::Remote(channel) => {
-            let message = pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() };
-            let response = peer::forward(channel, message, reader, deadline).await?;
-            let offer = response.offer.unwrap_or_default();
+            let message =
+                pb::GetOfferRequest { event_id: event_id.0, slot_day: Some(String::new()), ..Default::default() };
+            let offer = peer::forward(channel, message, reader, deadline).await?.offer.unwrap_or_default();
             Ok(offer.questions.into_iter().map(read_question).collect())
         }
     }

@@ -1,4 +1,5 @@
-//! `BasketService`: holds in several events that are bought with one payment.
+//! `BasketService`: holds in several events that are bought with one payment. Each event's hold is a *part* of the
+//! basket, and the first part's event takes the money.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,9 +46,9 @@ impl Baskets {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let call = Call::new(&request);
         let parts = request.get_ref().parts.iter();
-        let cards = Vec::from_iter(parts.map(|it| (it.gift_card.clone(), it.gift_card_amount)));
-        let (basket, payments) = read_request(request.into_inner(), reader.partner)?;
-        let started = timeout_at(deadline, self.start(&call, basket, payments, &cards)).await;
+        let gift_cards = Vec::from_iter(parts.map(|it| (it.gift_card.clone(), it.gift_card_amount)));
+        let (basket, payments) = parse_basket(request.into_inner(), reader.partner)?;
+        let started = timeout_at(deadline, self.start(&call, basket, payments, &gift_cards)).await;
         let payment = Some(started.map_err(|_| status::unknown_outcome())??);
         Ok(pb::StartBasketPaymentResponse { payment })
     }
@@ -76,7 +77,7 @@ impl Baskets {
         Baskets { port, seat_maps: SeatMaps::default() }
     }
 
-    /// `payments` and `gift_cards` have one item for each of the basket's parts.
+    /// `payments` and `gift_cards` (a code and an amount) have one item for each of the basket's parts.
     async fn start(
         &self,
         call: &Call,
@@ -85,7 +86,7 @@ impl Baskets {
         gift_cards: &[(String, i64)],
     ) -> Result<pb::Payment, Status> {
         let partners = self.port.partners()?;
-        let offers = Vec::from_iter(basket.parts.iter().map(|part| self.offer(call, part.event.0)));
+        let offers = Vec::from_iter(basket.parts.iter().map(|part| self.offer(call, part.event)));
         let offers = try_join_all(offers).await?;
         let (event, offer) = &offers[0];
         (basket.is_test, basket.currency) = (event.test_mode, Money::new(&offer.currency, 0).currency);
@@ -104,38 +105,40 @@ impl Baskets {
         for (payment, (code, amount)) in payments.iter().zip(gift_cards) {
             if *amount > 0 && !code.is_empty() {
                 let reserved = crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
-                reserved.await.map_err(|error| with_event_id(payment.event_id, error))?;
+                reserved.await.map_err(|error| with_event_id(SaleId(payment.event_id), error))?;
             }
         }
         // The first event comes last, so that a payment starts only if every part can be sold.
         let basket = Arc::new(basket);
         let others = payments.iter().enumerate().skip(1);
-        try_join_all(Vec::from_iter(others.map(|(at, it)| self.submit(call, &basket, at, it)))).await?;
+        try_join_all(Vec::from_iter(others.map(|(index, it)| self.submit(call, &basket, index, it)))).await?;
         match (self.submit(call, &basket, 0, &payments[0]).await?, page) {
             (_, None) => self.await_free_order(call, &payments[0]).await,
             (Some(AnswerDetail::Payment(payment)), Some(page)) => page.open(partners, *payment).await,
-            // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::refused(Rejection::UnknownPayment)),
+            _ => Err(status::payment_forgotten()),
         }
     }
 
-    async fn offer(&self, call: &Call, event_id: u64) -> Result<(pb::Event, pb::SaleOffer), Status> {
-        let request =
-            call.new_request(pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() });
+    async fn offer(&self, call: &Call, event_id: SaleId) -> Result<(pb::Event, pb::SaleOffer), Status> {
+        let request = call.new_request(pb::GetOfferRequest {
+            event_id: event_id.0,
+            slot_day: Some(String::new()),
+            ..Default::default()
+        });
         let response = offer::get(&self.port, &self.seat_maps, request).await;
         let response = response.map_err(|error| with_event_id(event_id, error))?;
         Ok((response.event.unwrap_or_default(), response.offer.unwrap_or_default()))
     }
 
-    /// Stores the people of the part at `at`, and sends its event the basket.
+    /// Stores the contact and holders of one part, and sends the basket to its event.
     async fn submit(
         &self,
         call: &Call,
         basket: &Arc<Basket>,
-        at: usize,
+        index: usize,
         payment: &pb::StartPaymentRequest,
     ) -> Result<Option<AnswerDetail>, Status> {
-        let (event_id, prefix) = (payment.event_id, format!("parts[{at}].payment."));
+        let (event_id, prefix) = (SaleId(payment.event_id), format!("parts[{index}].payment."));
         let request = call.new_request(payment.clone());
         let holds = Vec::from_iter(basket.parts.iter().map(|it| it.hold));
         let stored = contacts::store_for_payment(&self.port, &request, &prefix, payment, holds).await;
@@ -144,7 +147,7 @@ impl Baskets {
             event_id,
             key: Some(payment.idempotency_key.to_vec()),
             service: Service::PayBasket {
-                event: SaleId(event_id),
+                event: event_id,
                 basket: Arc::clone(basket),
                 provider: ShortString::new(&payment.provider).unwrap_or_default(),
             },
@@ -176,7 +179,7 @@ impl Baskets {
 }
 
 /// Returns the basket, still without its currency and mode, and each part's request with the fields that they share.
-fn read_request(
+fn parse_basket(
     request: pb::StartBasketPaymentRequest,
     partner: PartnerId,
 ) -> Result<(Basket, Vec<pb::StartPaymentRequest>), Status> {
@@ -196,9 +199,10 @@ fn read_request(
     };
     let mail = |it: &pb::StartPaymentRequest| it.contact.as_ref().map(|it| it.mail.clone());
     let mut payments = Vec::new();
-    for (at, part) in request.parts.into_iter().enumerate().take(EVENTS_MAX) {
+    for (index, part) in request.parts.into_iter().enumerate().take(EVENTS_MAX) {
         let (mut payment, total) = (part.payment.unwrap_or_default(), part.total);
-        let (event, field) = (SaleId(payment.event_id), |name: &str| format!("parts[{at}].{name}"));
+        let event = SaleId(payment.event_id);
+        let field = |name: &str| format!("parts[{index}].{name}");
         if basket.parts.iter().any(|it| it.event == event) {
             violations.add(&field("payment.event_id"), "is listed twice. Put an event's tickets into one hold");
         }
@@ -235,23 +239,23 @@ fn check_events(partners: &Partners, offers: &[(pb::Event, pb::SaleOffer)], prov
         let providers = partners.config.providers.of_event(SaleId(event.event_id));
         providers.iter().any(|it| it.name.is(provider))
     };
-    let ((first, terms), mut violations) = (&offers[0], Violations::default());
-    for (at, (event, offer)) in offers.iter().enumerate().skip(1) {
+    let ((first, first_offer), mut violations) = (&offers[0], Violations::default());
+    for (index, (event, offer)) in offers.iter().enumerate().skip(1) {
         let difference = if event.organiser != first.organiser {
             "organiser"
         } else if event.test_mode != first.test_mode {
             "test mode setting"
-        } else if (&offer.currency, offer.decimals) != (&terms.currency, terms.decimals) {
+        } else if (&offer.currency, offer.decimals) != (&first_offer.currency, first_offer.decimals) {
             "currency"
         } else if has_account(event) != has_account(first) {
             "payment account"
-        } else if provider == Payment::BANK_TRANSFER && offer.transfer_terms_id != terms.transfer_terms_id {
+        } else if provider == Payment::BANK_TRANSFER && offer.transfer_terms_id != first_offer.transfer_terms_id {
             "account and time limits for bank transfers"
         } else {
             continue;
         };
         violations.add(
-            &format!("parts[{at}].payment.event_id"),
+            &format!("parts[{index}].payment.event_id"),
             format!("must have the same {difference} as the first event. Pay for it separately"),
         );
     }

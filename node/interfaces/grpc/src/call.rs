@@ -40,7 +40,7 @@ impl Call {
         }
     }
 
-    /// Takes the check that a purchase's contact asks for.
+    /// Notes how a purchase's buyer is to be checked against the limits per buyer, and whether it is a bank transfer.
     pub(crate) fn checking(self, contact: Option<&pb::Contact>, provider: &str) -> Call {
         let buyer_check = contact.and_then(|contact| match contact.buyer_check() {
             pb::BuyerCheck::Unspecified => None,

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use onsale_core::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
+use onsale_engine::input::Violations;
 use onsale_engine::routing::EventEntry;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::sellers::SellerRule;
 use onsale_engine::summary::SaleSummary;
 use onsale_proto::channel::v1::{
     Event, GetEventRequest, GetEventResponse, GetOfferRequest, GetOfferResponse, GetSeatMapRequest, GetSeatMapResponse,
-    GetUploadRequest, GetUploadResponse, ListEventsRequest, ListEventsResponse, SearchEventsRequest,
-    SearchEventsResponse,
+    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
 };
 use tonic::{Request, Status};
 use xxhash_rust::xxh3::xxh3_128;
@@ -41,13 +41,13 @@ impl Catalogue {
         Catalogue { port, seat_maps: Arc::default(), events: Arc::default() }
     }
 
-    /// Returns whether a list has events in test mode. A partner that takes the money itself would otherwise sell their
-    /// tickets as real ones. A trial on loopback has no such partner.
-    fn shows_test_events(&self, is_asked: bool) -> bool {
-        let is_trial = |it: &crate::Partners| {
+    /// Returns whether to list events in test mode. A partner that takes the money itself would otherwise sell their
+    /// tickets as real ones. An evaluation on loopback has no such partner.
+    fn shows_test_events(&self, is_requested: bool) -> bool {
+        let is_evaluation = |it: &crate::Partners| {
             !it.config.providers.has_remote_partners() && !it.config.providers.has_any_public_shop()
         };
-        is_asked || self.port.partners().is_ok_and(is_trial)
+        is_requested || self.port.partners().is_ok_and(is_evaluation)
     }
 }
 
@@ -57,15 +57,11 @@ impl Catalogue {
         crate::offer::get(&self.port, &self.seat_maps, request).await
     }
 
-    pub async fn get_upload(&self, request: Request<GetUploadRequest>) -> Result<GetUploadResponse, Status> {
-        crate::profile::upload(&self.port, &request).await
-    }
-
     pub async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<ListEventsResponse, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let ListEventsRequest { page_size, page_token, include_test_events } = request.into_inner();
         let shows_tests = self.shows_test_events(include_test_events);
-        let mut violations = onsale_engine::input::Violations::default();
+        let mut violations = Violations::default();
         let page_size = match page_size as usize {
             0 => PAGE_DEFAULT,
             size if size <= PAGE_MAX => size,
@@ -180,15 +176,13 @@ impl Catalogue {
         if message.if_none_match == response.etag && message.page_token.is_empty() {
             return Ok(response);
         }
-        let read_error = |error| status::internal(&format!("cannot read the event's seat map: {error}"));
-        let unpacked = self.seat_maps.unpacked(hash, &layout);
-        let unpacked = unpacked.map_err(|error| read_error(error.to_string()))?;
+        let unpacked = self.seat_maps.unpacked(hash, &layout).map_err(status::unreadable_seat_map)?;
         if message.page_bytes == 0 {
             response.seat_map = Some(unpacked);
             return Ok(response);
         }
         let page = seat_map_page::page(&unpacked, start, message.page_bytes as usize);
-        let (page, next) = page.ok_or_else(|| read_error("it is not a valid seat map".into()))?;
+        let (page, next) = page.ok_or_else(|| status::unreadable_seat_map("it is not a valid seat map"))?;
         response.seat_map = Some(page);
         if let Some(Start { section, row }) = next {
             response.next_page_token = format!("{}.{section}.{row}", response.etag);
@@ -199,10 +193,9 @@ impl Catalogue {
 
 /// Returns the start of the requested page. A token contains the ETag, so pages of two seat maps are never mixed.
 fn page_start(message: &GetSeatMapRequest, etag: &str) -> Result<Start, Status> {
-    let mut violations = onsale_engine::input::Violations::default();
+    let mut violations = Violations::default();
     if (1..PAGE_BYTES_MIN).contains(&message.page_bytes) {
-        let reason = format!("must be 0, or at least {PAGE_BYTES_MIN}");
-        violations.add("page_bytes", reason);
+        violations.add("page_bytes", format!("must be 0, or at least {PAGE_BYTES_MIN}"));
     }
     let mut parts = message.page_token.split('.');
     let etag_matches = parts.next() == Some(etag);

@@ -88,7 +88,6 @@ pub struct Config {
     pub streams_max: u32,
     /// How long streams may take to finish during shutdown.
     pub drain: Duration,
-    /// The payment providers.
     pub providers: Providers,
     /// The services that replace proof of work at waiting rooms.
     pub captchas: Captchas,
@@ -122,27 +121,27 @@ impl From<&PartnerConfig> for Config {
             slow_beyond,
             holds_abandoned_least,
             holds_abandoned_per_100,
-        } = config;
+        } = *config;
         Config {
             message_bytes_max: message_kib << 10,
-            session_calls: *session_calls,
-            timeout: Duration::from_millis(*timeout_ms),
-            slow_call: Duration::from_millis(*slow_call_ms),
-            calls_per_s: *calls_per_s,
-            reports_per_s: *reports_per_s,
-            refusals_per_s: *refusals_per_s,
+            session_calls,
+            timeout: Duration::from_millis(timeout_ms),
+            slow_call: Duration::from_millis(slow_call_ms),
+            calls_per_s,
+            reports_per_s,
+            refusals_per_s,
             joins: JoinLimits {
-                visitor_per_min: *joins_per_visitor_min,
-                address_per_min: *joins_per_address_min,
-                event_per_s: *joins_per_event_s,
-                node_per_s: *joins_per_s,
+                visitor_per_min: joins_per_visitor_min,
+                address_per_min: joins_per_address_min,
+                event_per_s: joins_per_event_s,
+                node_per_s: joins_per_s,
             },
             risk: RiskLimits {
-                address_per_min: *welcome_per_address_min,
-                device_per_min: *welcome_per_device_min,
-                slow_beyond: *slow_beyond,
-                abandoned_least: *holds_abandoned_least,
-                abandoned_per_100: *holds_abandoned_per_100,
+                address_per_min: welcome_per_address_min,
+                device_per_min: welcome_per_device_min,
+                slow_beyond,
+                abandoned_least: holds_abandoned_least,
+                abandoned_per_100: holds_abandoned_per_100,
             },
             busy_retry_ms: 50,
             streams_max: 1024,

@@ -23,6 +23,7 @@ use tower::Service as _;
 use tower::util::BoxCloneSyncService;
 
 use self::body::{Codec, Format, Upload};
+use crate::deadline::TIMEOUT_MS_MAX;
 use crate::json::{self, Style};
 use crate::metrics::Method;
 use crate::status;
@@ -31,8 +32,6 @@ const JSON: &str = "application/json";
 const PROTO: &str = "application/proto";
 const TIMEOUT: &str = "connect-timeout-ms";
 const VERSION: &str = "connect-protocol-version";
-/// The most that `grpc-timeout` can express in milliseconds.
-const TIMEOUT_MS_MAX: u64 = 99_999_999;
 
 #[derive(Clone)]
 pub struct Connect {
@@ -43,7 +42,7 @@ pub struct Connect {
     pub keyless_bytes_max: usize,
 }
 
-/// Returns whether an HTTP/2 request is gRPC. Released nodes served calls without a content type as such.
+/// Returns whether an HTTP/2 request is gRPC. For compatibility, so is a POST without a content type.
 pub(crate) fn is_grpc(request: &Request<Incoming>) -> bool {
     match request.headers().get(CONTENT_TYPE) {
         Some(media) => media.as_bytes().starts_with(b"application/grpc"),

@@ -1,4 +1,5 @@
-//! Serves the rpcs with which buyers confirm, list and withdraw their consent to marketing.
+//! Serves the rpcs with which buyers confirm, list and withdraw their consent to marketing. The tokens
+//! in the links of emails are verified with the master keys. An invalid token gets an empty response.
 
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ fn admit<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<(SubjectCall<'
     Ok((call, Customers::of(&*partners.router).ok_or_else(status::no_leader)?))
 }
 
-fn master(call: &SubjectCall<'_>) -> Option<Arc<MasterKeys>> {
+fn master_keys(call: &SubjectCall<'_>) -> Option<Arc<MasterKeys>> {
     call.partners.router.master_file().open().ok()
 }
 
@@ -44,11 +45,11 @@ fn describe(call: &SubjectCall<'_>, organiser: &str, event: SaleId, state: pb::C
     }
 }
 
-fn active(call: &SubjectCall<'_>, master: &MasterKeys, organiser: &str, record: &Record) -> pb::Consent {
+fn active_consent(call: &SubjectCall<'_>, master: &MasterKeys, organiser: &str, record: &Record) -> pb::Consent {
     pb::Consent {
         wording: record.wording().to_owned(),
         confirmed_at_ms: record.consent.confirmed_ms,
-        withdrawal_token: withdrawal_token(master, SaleId::of_organiser(organiser, 0), record.key),
+        withdrawal_token: withdrawal_token(master, SaleId::of_organiser(organiser), record.key),
         ..describe(call, organiser, record.consent.source.event, pb::ConsentState::Active)
     }
 }
@@ -57,8 +58,9 @@ pub(crate) async fn confirm(
     port: &Port,
     request: Request<pb::ConfirmConsentRequest>,
 ) -> Result<pb::ConfirmConsentResponse, Status> {
-    let ((call, customers), message) = (admit(port, &request)?, request.into_inner());
-    let Some(master) = master(&call) else {
+    let (call, customers) = admit(port, &request)?;
+    let message = request.into_inner();
+    let Some(master) = master_keys(&call) else {
         return Ok(Default::default());
     };
     let opt_in = customers.opt_in(&master, &message.token).await.map_err(unavailable)?;
@@ -68,16 +70,16 @@ pub(crate) async fn confirm(
     let organiser = opt_in.organiser.as_str();
     let read = || customers.consents(organiser, vec![opt_in.key], Reach::Never);
     let (mut records, mut state) = (read().await.map_err(unavailable)?, pb::ConsentState::Ended);
-    let is_open =
+    let can_confirm =
         !records.consents.iter().any(|it| it.consent.covers(opt_in.source) || it.consent.cancels(opt_in.source));
-    if is_open && message.dry_run {
+    if can_confirm && message.dry_run {
         state = pb::ConsentState::Unconfirmed;
-    } else if is_open {
+    } else if can_confirm {
         Box::pin(customers.confirm(&master, &opt_in)).await.map_err(unavailable)?;
         records = read().await.map_err(unavailable)?;
     }
     let consent = match records.active().find(|it| it.consent.covers(opt_in.source)) {
-        Some(record) => active(&call, &master, organiser, record),
+        Some(record) => active_consent(&call, &master, organiser, record),
         None => pb::Consent {
             wording: opt_in.person.opt_in.as_ref().map(|it| it.wording.clone()).unwrap_or_default(),
             ..describe(&call, organiser, opt_in.source.event, state)
@@ -91,8 +93,9 @@ pub(crate) async fn withdraw(
     port: &Port,
     request: Request<pb::WithdrawConsentRequest>,
 ) -> Result<pb::WithdrawConsentResponse, Status> {
-    let ((call, customers), message) = (admit(port, &request)?, request.into_inner());
-    let target = master(&call).and_then(|master| {
+    let (call, customers) = admit(port, &request)?;
+    let message = request.into_inner();
+    let target = master_keys(&call).and_then(|master| {
         let (actor, key) = read_withdrawal_token(&master, &message.token)?;
         let map = call.partners.router.cluster()?.map();
         Some((map.organisers.get(&actor.0)?.organiser.clone(), key))
@@ -122,9 +125,9 @@ pub(crate) async fn list(
     let (search, mut findings) = (call.search(), Findings::default());
     search.add_marketing(&wanted, Reach::Never, &mut findings).await.map_err(privacy::search_error)?;
     let mut consents = Vec::new();
-    if let Some(master) = master(&call) {
+    if let Some(master) = master_keys(&call) {
         for (organiser, records) in &findings.marketing {
-            consents.extend(records.active().map(|it| active(&call, &master, organiser, it)));
+            consents.extend(records.active().map(|it| active_consent(&call, &master, organiser, it)));
         }
     }
     Ok(pb::ListConsentsResponse { consents })

@@ -6,7 +6,7 @@ use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
 use onsale_domain::holds::buyer_limits::elsewhere::Purchase;
-use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::holds::buyer_limits::{BuyerCheck, EmailTags};
 use onsale_engine::customers::Customers;
 use onsale_engine::customers::limits::Excess;
 use onsale_engine::input::{Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations};
@@ -15,7 +15,7 @@ use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::call::Call;
-use crate::privacy::seal_person;
+use crate::privacy::{seal_optional, seal_person};
 use crate::sales::execute_command;
 use crate::{Port, status};
 
@@ -35,26 +35,25 @@ pub(crate) async fn store_for_payment(
     checkout.group = payment.group_number;
     let call = Call::new(request).checking(payment.contact.as_deref(), &payment.provider);
     // Boxed, so that calls without a contact do not carry this future.
-    store(port, &call, payment.event_id, &checkout, other_holds).boxed().await
+    store(port, &call, SaleId(payment.event_id), &checkout, other_holds).boxed().await
 }
 
+/// Stores a checkout's contact, holders and answers, and checks the limits per buyer.
 pub(crate) async fn store(
     port: &Port,
     call: &Call,
-    event_id: u64,
+    event_id: SaleId,
     checkout: &Checkout,
     other_holds: Vec<HoldId>,
 ) -> Result<(), Status> {
-    let (mut contact, mut holders) = (None, Vec::new());
-    if let Some(person) = &checkout.contact {
-        contact = Some(seal_person(port, call, event_id, person).await?);
-    }
+    let contact = seal_optional(port, call, event_id, checkout.contact.as_ref()).await?;
+    let mut holders = Vec::new();
     for (place, person) in &crate::answers::check_checkout(port, call, event_id, checkout).await? {
         let envelope = seal_person(port, call, event_id, person).await?;
         holders.push((*place, envelope));
     }
     let Checkout { order, hold, group, .. } = *checkout;
-    let buyer = hold.zip(contact.as_ref().map(|it| Inbox::from(&it.tags)));
+    let buyer = hold.zip(contact.as_ref().map(|it| EmailTags::from(&it.tags)));
     let service = match (contact, call.buyer_check) {
         (Some(contact), Some(check)) => {
             Service::DescribeBuyer { order, hold, contact, holders, group, check, is_transfer: call.is_transfer }
@@ -64,6 +63,7 @@ pub(crate) async fn store(
     let key = Some(checkout.key.clone());
     check_out(port, call, EncryptedCommand { event_id, key, service }, buyer).await?;
 
+    // The event has checked its own limits. Check those that span the organiser's events.
     let partners = port.partners()?;
     let (Some(contact), Some(check), Some(customers)) =
         (&checkout.contact, call.buyer_check, Customers::of(&*partners.router))
@@ -73,15 +73,15 @@ pub(crate) async fn store(
     let Caller { partner, channel, .. } = partners.caller(&call.new_request(()))?;
     let is_verified = check != BuyerCheck::Unverified;
     let purchase = Purchase { order, hold, other_holds, partner, channel, is_verified };
-    let excess = Box::pin(customers.find_excess(SaleId(event_id), &purchase, &contact.mail)).await;
+    let excess = Box::pin(customers.find_excess(event_id, &purchase, &contact.mail)).await;
     let rejection = match excess.map_err(|_| status::no_leader())? {
         None => return Ok(()),
-        // A typed address may be a stranger's, so it reveals no reason.
+        // An unverified address may be a stranger's, so the reason is withheld.
         Some(_) if !is_verified => Rejection::AddressUnverified,
         Some(Excess::Tickets(rejection)) => rejection,
         Some(Excess::Discounts(used_elsewhere)) => {
-            if let Some((hold, inbox)) = buyer {
-                let service = Service::DropUsedDiscounts { hold, inbox, used_elsewhere };
+            if let Some((hold, email)) = buyer {
+                let service = Service::DropUsedDiscounts { hold, email, used_elsewhere };
                 let command = EncryptedCommand { event_id, key: None, service };
                 execute_command(port, call, command).await?;
             }
@@ -96,16 +96,16 @@ pub(crate) async fn check_out(
     port: &Port,
     call: &Call,
     command: EncryptedCommand,
-    buyer: Option<(HoldId, Inbox)>,
+    buyer: Option<(HoldId, EmailTags)>,
 ) -> Result<(), Status> {
     let event_id = command.event_id;
     let Err(refusal) = execute_command(port, call, command).await else {
         return Ok(());
     };
     if is_rejected_with(&refusal, Rejection::DiscountUsed)
-        && let Some((hold, inbox)) = buyer
+        && let Some((hold, email)) = buyer
     {
-        let service = Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() };
+        let service = Service::DropUsedDiscounts { hold, email, used_elsewhere: Vec::new() };
         execute_command(port, call, EncryptedCommand { event_id, key: None, service }).await?;
     }
     Err(refusal)
@@ -117,19 +117,17 @@ pub(crate) async fn send_ticket(
     request: &Request<pb::GiveTicketRequest>,
     recipient: &pb::Contact,
 ) -> Result<u64, Status> {
-    let (message, mut violations) = (request.get_ref(), Violations::default());
+    let message = request.get_ref();
+    let mut violations = Violations::default();
     let order = OrderId(violations.uuid("order_id", &message.order_id));
     let place = violations.ticket_index("place", message.place);
     let holder = message.person(&mut violations);
     let recipient = violations.notification_contact("recipient", recipient);
     violations.finish(()).map_err(status::bad_request)?;
 
-    let (call, event_id) = (Call::new(request), message.event_id);
+    let (call, event_id) = (Call::new(request), SaleId(message.event_id));
     let recipient = seal_person(port, &call, event_id, &recipient).await?;
-    let holder = match &holder {
-        Some(person) => Some(seal_person(port, &call, event_id, person).await?),
-        None => None,
-    };
+    let holder = seal_optional(port, &call, event_id, holder.as_ref()).await?;
     let command = EncryptedCommand {
         event_id,
         key: Some(message.idempotency_key.to_vec()),
@@ -143,14 +141,15 @@ pub(crate) async fn visitor_command(
     port: &Port,
     request: &Request<pb::JoinRequest>,
 ) -> Result<Option<EncryptedCommand>, Status> {
-    let (message, mut violations) = (request.get_ref(), Violations::default());
+    let message = request.get_ref();
+    let mut violations = Violations::default();
     let Some(contact) = &message.contact else {
         return Ok(None);
     };
     let visitor = violations.visitor("visitor", &message.visitor);
     let person = violations.notification_contact("contact", contact);
     violations.finish(()).map_err(status::bad_request)?;
-    let (call, event_id) = (Call::new(request), message.event_id);
+    let (call, event_id) = (Call::new(request), SaleId(message.event_id));
     let contact = seal_person(port, &call, event_id, &person).await?;
     Ok(Some(EncryptedCommand { event_id, key: None, service: Service::DescribeVisitor { visitor, contact } }))
 }

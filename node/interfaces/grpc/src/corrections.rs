@@ -1,4 +1,5 @@
 //! `GetContact`, `CorrectContact` and `DisownOrder`: the calls with which a shop deals with a wrong email address.
+//! `GetInvoices` is here because it is open to the same callers. A *part* is a purchase's order in one event.
 
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
@@ -15,28 +16,28 @@ use crate::{Port, order_details, status};
 fn admit<'a>(
     port: &'a Port,
     request: &dyn RequestHead,
-    event_id: u64,
+    event_id: SaleId,
     order_id: &[u8],
 ) -> Result<(SubjectCall<'a>, OrderId), Status> {
     let partners = port.partners()?;
     let call = SubjectCall::admit(partners, request)?;
     let order = OrderId(parse_id("order_id", order_id)?);
-    partners.check_visible(&call.caller, SaleId(event_id))?;
-    if partners.router.event(SaleId(event_id)).is_none() {
+    partners.check_visible(&call.caller, event_id)?;
+    if partners.router.event(event_id).is_none() {
         return Err(status::unknown_event());
     }
     Ok((call, order))
 }
 
-/// An order's invoices are open to the callers that may read its contact.
 pub(crate) async fn get_invoices(
     port: &Port,
     request: Request<pb::GetInvoicesRequest>,
 ) -> Result<pb::GetInvoicesResponse, Status> {
     let message = request.get_ref();
-    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let event_id = SaleId(message.event_id);
+    let (call, order) = admit(port, &request, event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let part = search.part(message.event_id, order).await.map_err(search_error)?;
+    let part = search.part(event_id, order).await.map_err(search_error)?;
     part.ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
     crate::invoices::get(port, message, order).await
 }
@@ -46,9 +47,10 @@ pub(crate) async fn get(
     request: Request<pb::GetContactRequest>,
 ) -> Result<pb::GetContactResponse, Status> {
     let message = request.get_ref();
-    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let event_id = SaleId(message.event_id);
+    let (call, order) = admit(port, &request, event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let part = search.part(message.event_id, order).await.map_err(search_error)?;
+    let part = search.part(event_id, order).await.map_err(search_error)?;
     let part = part.ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
     Ok(pb::GetContactResponse {
         contact: part.contact.map(|(_, person)| order_details::contact(person)),
@@ -61,12 +63,14 @@ pub(crate) async fn correct(
     port: &Port,
     request: Request<pb::CorrectContactRequest>,
 ) -> Result<pb::CorrectContactResponse, Status> {
-    let (message, mut violations) = (request.get_ref(), Violations::default());
-    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let message = request.get_ref();
+    let mut violations = Violations::default();
+    let event_id = SaleId(message.event_id);
+    let (call, order) = admit(port, &request, event_id, &message.order_id)?;
     let person = violations.notification_contact("contact", &message.contact.clone().unwrap_or_default());
     violations.finish(()).map_err(status::bad_request)?;
     let search = call.search().across_channels();
-    let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
+    let purchase = search.purchase(event_id, order).await.map_err(search_error)?;
     let (by_staff, keeps_codes) = (false, false);
     let commands = purchase.corrections(&person, by_staff, keeps_codes);
     send_in_order(&call, commands.map_err(status::refused)?).await?;
@@ -78,9 +82,10 @@ pub(crate) async fn disown(
     request: Request<pb::DisownOrderRequest>,
 ) -> Result<pb::DisownOrderResponse, Status> {
     let message = request.get_ref();
-    let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
+    let event_id = SaleId(message.event_id);
+    let (call, order) = admit(port, &request, event_id, &message.order_id)?;
     let search = call.search().across_channels();
-    let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
+    let purchase = search.purchase(event_id, order).await.map_err(search_error)?;
     if !purchase.has_address(&message.mail) {
         return Err(status::refused(Rejection::UnknownOrder));
     }
@@ -89,7 +94,7 @@ pub(crate) async fn disown(
 }
 
 /// Once an order has changed, a failure is an unknown outcome, which a retry completes.
-async fn send_in_order(call: &SubjectCall<'_>, commands: Vec<(u64, Service)>) -> Result<(), Status> {
+async fn send_in_order(call: &SubjectCall<'_>, commands: Vec<(SaleId, Service)>) -> Result<(), Status> {
     let mut has_changed = false;
     for command in commands {
         let is_dry_run = matches!(&command.1, Service::CorrectContact { correction } if correction.is_dry_run);

@@ -13,6 +13,9 @@ use crate::status;
 /// gives up.
 const MARGIN_MAX: Duration = Duration::from_millis(20);
 
+/// The most that `grpc-timeout` can express in milliseconds.
+pub(crate) const TIMEOUT_MS_MAX: u64 = 99_999_999;
+
 pub static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
 
 /// Returns the caller's timeout, if any. A malformed value is an error, because ignoring it would cause the unbounded

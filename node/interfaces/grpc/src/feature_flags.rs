@@ -20,7 +20,7 @@ pub fn get(port: &Port, request: &Request<GetFlagsRequest>) -> Result<GetFlagsRe
         return Err(status::unknown_event());
     }
     let buyer = Buyer { event, partner: caller.partner, channel: caller.channel, key };
-    // `feature_flags` are the feature flags, and a flag's `put` holds the settings that the operator gave it.
+    // A flag's `put` holds the settings that the operator gave it.
     let all_flags = partners.gateway.feature_flags().all();
     let enabled = all_flags.iter().filter(|it| it.is_on(&buyer) == Some(true));
     let flags = enabled.map(|flag| Flag { name: flag.put.name.clone(), value: flag.put.value });

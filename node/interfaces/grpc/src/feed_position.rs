@@ -46,7 +46,7 @@ impl Position {
         }
     }
 
-    /// Formats the position.
+    /// Formats the position as `EVENT.EPOCH.PLACED.CHANGED.hHASH`.
     pub fn encode(self, SaleId(event): SaleId) -> String {
         let OrderCursor { epoch, placed, changed } = self.cursor;
         let history = self.history_hash.unwrap_or_default();

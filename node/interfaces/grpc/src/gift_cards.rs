@@ -30,7 +30,7 @@ pub(crate) async fn find(port: &Port, event: SaleId, code: &str) -> Option<(Sale
     let query = FindCards { is_test: entry.test_mode, keys: voucher::keys(code) };
     let found = tokio::time::timeout(LOOKUP_TIMEOUT, Box::pin(client.query(&entry.organiser, &query)));
     let card = found.await.ok()?.ok()?.into_iter().flatten().next()?;
-    Some((SaleId::of_organiser(&entry.organiser, 0), card))
+    Some((SaleId::of_organiser(&entry.organiser), card))
 }
 
 pub(crate) fn quote(
@@ -85,7 +85,7 @@ pub(crate) fn reserve<'a>(
         };
         let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
         let command = EncryptedCommand {
-            event_id: event.0,
+            event_id: event,
             key: None,
             service: Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max },
         };

@@ -43,8 +43,8 @@ pub(crate) async fn get(
         let listed = day.and_then(|day| day.sections(sale, reader.channel, now_ms));
         offers(sale, listed.as_deref(), reader.channel, &options, now_ms)
     });
-    let result = reads::await_local(deadline, read).await?;
-    let mut response = result.map_err(status::refused)?;
+    let mut response = reads::await_local(deadline, read).await?.map_err(status::refused)?;
+    // Time slots and legs repeat one product in many sections, so they also get that product's name.
     let is_repeated = |it: &pb::SectionOffer| it.starts_ms > 0 || it.kind() == SectionKind::Leg;
     if response.sections.iter().any(is_repeated) {
         let layout = reads::layout(&replica, deadline).await?;
@@ -59,26 +59,29 @@ pub(crate) async fn get(
     Ok(response)
 }
 
-/// The `slot_day` of a request.
-pub(crate) struct SlotDay(Zone, Option<Date>);
+/// A request's `slot_day`, which limits the listed time slots to one local day.
+pub(crate) struct SlotDay {
+    zone: Zone,
+    /// `None` if the field is empty.
+    day: Option<Date>,
+}
 
 impl SlotDay {
     pub(crate) fn read(port: &Port, sale: SaleId, text: Option<&str>) -> Result<Option<SlotDay>, Status> {
         let Some(text) = text else {
             return Ok(None);
         };
-        let (day, mut violations) = (text.parse().ok(), Violations::default());
+        let day = text.parse().ok();
         if day.is_none() && !text.is_empty() {
-            violations.add("slot_day", "must be a date, such as 2027-03-02");
+            return Err(status::bad_field("slot_day", "must be a date, such as 2027-03-02"));
         }
-        violations.finish(()).map_err(status::bad_request)?;
         let entry = port.router().event(sale);
-        Ok(entry.map(|entry| SlotDay(Performance::of(&entry).zone, day)))
+        Ok(entry.map(|entry| SlotDay { zone: Performance::of(&entry).zone, day }))
     }
 
     /// Returns the sorted sections to list, or `None` for all.
     pub(crate) fn sections(&self, sale: &Sale, channel: ChannelId, now_ms: u64) -> Option<Vec<u16>> {
-        sections_for_day(sale, &self.0, self.1, channel, now_ms)
+        sections_for_day(sale, &self.zone, self.day, channel, now_ms)
     }
 }
 
@@ -104,7 +107,7 @@ fn offers(
         None => sale.availability(channel, trip, now_ms),
     };
     let mut sections: Vec<pb::SectionOffer> = available.into_iter().map(offer).collect();
-    describe(sale, &mut sections);
+    describe_products(sale, &mut sections);
     // An add-on may go with thousands of slots. It keeps at least one, because an empty list means any section.
     if let Some(listed) = listed {
         for offer in sections.iter_mut().filter(|it| it.kind() == SectionKind::Addition) {
@@ -140,8 +143,7 @@ fn offers(
     })
 }
 
-/// Adds the description of each section's product.
-fn describe(sale: &Sale, offers: &mut [pb::SectionOffer]) {
+fn describe_products(sale: &Sale, offers: &mut [pb::SectionOffer]) {
     for offer in offers {
         let product = sale.product(offer.section as u16);
         offer.set_kind(match product.kind {
@@ -171,8 +173,7 @@ pub(crate) fn group(
     let name = violations.text_line("group", &message.group);
     violations.finish(()).map_err(status::bad_request)?;
     let name = onsale_actors::normalization::group_name(sale, partner, &name).unwrap_or(name);
-    let group = sale.group(partner, &name, now_ms);
-    let group = group.ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
+    let group = sale.group(partner, &name, now_ms).ok_or_else(|| status::rejected(Rejection::UnknownGroup, now_ms))?;
     let state = match group.stage {
         GroupStage::Waiting => pb::GroupState::Waiting,
         GroupStage::Complete => pb::GroupState::Complete,

@@ -1,4 +1,6 @@
 //! Writes invoices and credit notes for `GetInvoices` and `GetOrderDetails`.
+//!
+//! An event *issues* an invoice, and the organiser's actor then *files* it as a `Document` with a number.
 
 use std::sync::Arc;
 
@@ -29,13 +31,13 @@ pub(crate) async fn get(
     let Some((actor, records)) = found.map_err(status::unavailable)?.pop() else {
         return Ok(response);
     };
-    let decryptor = Decryptor::unmasked(partners.router.master_file(), actor.0);
+    let decryptor = Decryptor::unmasked(partners.router.master_file(), actor);
     // After an erasure only staff see the customer. A correction before payment also removes one from the event.
     let last_advance =
         records.iter().rposition(|(it, is_known)| *is_known && matches!(it.document.source, Source::Advance { .. }));
     let documents = Vec::from_iter(records.iter().map(|(it, _)| Arc::clone(&it.document)));
     for (index, (record, is_known)) in records.into_iter().enumerate() {
-        let mut invoice = filed(&record.document, &documents, None);
+        let mut invoice = filed_message(&record.document, &documents, None);
         if (is_known || Some(index) < last_advance) && record.customer.is_some() {
             let person = decryptor.decrypt(record.customer.as_ref()).map_err(status::refused)?;
             invoice.customer = Some(customer(person.clone()));
@@ -60,14 +62,14 @@ pub(crate) fn customer(person: Person) -> pb::Contact {
 }
 
 /// Returns one message for each element of `Sale::invoices`. One that is not filed yet has the ID that it will get.
-pub(crate) fn issued(sale: &Sale, event_id: u64, order: OrderId, history: Option<History>) -> Vec<pb::Invoice> {
+pub(crate) fn issued(sale: &Sale, event_id: SaleId, order: OrderId, history: Option<History>) -> Vec<pb::Invoice> {
     let (documents, priced) = (sale.filed_invoices(order), sale.price_of_order(order));
     let list = priced.as_ref().map(|priced| &priced.price_list.list);
     let drafts = sale.invoice_drafts(order, documents, false);
     let mut messages = Vec::<pb::Invoice>::new();
     for (index, invoice) in sale.invoices(order).iter().enumerate() {
         let mut message = if let Some(document) = sale.filed_as(order, index, documents) {
-            filed(document, documents, list)
+            filed_message(document, documents, list)
         } else {
             let source = Source::Issued { index: index as u32, at_ms: invoice.at_ms };
             let draft = (documents.len()..).zip(&drafts).find(|(_, it)| it.source == source);
@@ -77,7 +79,7 @@ pub(crate) fn issued(sale: &Sale, event_id: u64, order: OrderId, history: Option
                 is_credit_note: invoice.is_credit_note(),
                 issued_at_ms: invoice.at_ms,
                 service_at_ms: invoice.service_at_ms.unwrap_or(0),
-                ..amounts(&invoice.amounts, list, None)
+                ..amounts_message(&invoice.amounts, list, None)
             }
         };
         let previous = messages.iter().rfind(|it| !it.is_credit_note);
@@ -87,7 +89,7 @@ pub(crate) fn issued(sale: &Sale, event_id: u64, order: OrderId, history: Option
     messages
 }
 
-fn filed(document: &Document, all: &[Arc<Document>], list: Option<&List>) -> pb::Invoice {
+fn filed_message(document: &Document, all: &[Arc<Document>], list: Option<&List>) -> pb::Invoice {
     let (heading, previous) = (document.heading.clone(), document.previous_invoice(all));
     pb::Invoice {
         id: document.id.clone(),
@@ -110,11 +112,11 @@ fn filed(document: &Document, all: &[Arc<Document>], list: Option<&List>) -> pb:
             zero_rate_reason: heading.zero_rate_reason,
             is_test: heading.is_test,
         }),
-        ..amounts(&document.amounts, list, Some(document))
+        ..amounts_message(&document.amounts, list, Some(document))
     }
 }
 
-fn amounts(amounts: &InvoiceAmounts, list: Option<&List>, document: Option<&Document>) -> pb::Invoice {
+fn amounts_message(amounts: &InvoiceAmounts, list: Option<&List>, document: Option<&Document>) -> pb::Invoice {
     let taxes = amounts.by_rate().into_iter().map(|(tax_ppm, it)| pb::InvoiceTax {
         tax_ppm,
         net: it.gross - it.tax,

@@ -86,8 +86,7 @@ pub fn to_value(full_name: &str, bytes: &[u8]) -> Result<Value, Status> {
 }
 
 pub(crate) fn to_styled_value(full_name: &str, bytes: &[u8], style: Style) -> Result<Value, Status> {
-    let message = pool().get_message_by_name(full_name);
-    let message = message.ok_or_else(|| unprintable("its type is unknown"))?;
+    let message = pool().get_message_by_name(full_name).ok_or_else(|| unprintable("its type is unknown"))?;
     let mut value = decode(&message, bytes)?
         .serialize_with_options(serde_json::value::Serializer, &options(style))
         .map_err(unprintable)?;

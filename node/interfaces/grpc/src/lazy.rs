@@ -22,8 +22,7 @@ pub(crate) struct Lazy<S> {
 
 impl<S> Lazy<S> {
     pub(crate) fn new(build: fn() -> Result<S, Error>) -> Lazy<S> {
-        let service = Arc::default();
-        Lazy { build, service }
+        Lazy { build, service: Arc::default() }
     }
 }
 

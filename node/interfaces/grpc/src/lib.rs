@@ -186,6 +186,11 @@ impl Partners {
         caller.ok_or_else(|| status::internal("internal error: the request was not authenticated"))
     }
 
+    /// Returns the deadline of a unary call.
+    fn deadline(&self, request: &dyn RequestHead) -> Result<tokio::time::Instant, Status> {
+        deadline::for_call(request.metadata(), self.config.timeout)
+    }
+
     /// Counts the call against the partner's rate limit, and returns the caller.
     fn admit(&self, request: &dyn RequestHead) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
@@ -195,7 +200,6 @@ impl Partners {
 
     /// Reports another organiser's event as unknown if the caller is restricted to one organiser.
     fn check_visible(&self, caller: &Caller, sale: SaleId) -> Result<(), Status> {
-        // The organiser to which the caller is restricted. The default is unrestricted.
         let scope = caller.organiser_scope();
         let is_visible = || self.router.event(sale).is_some_and(|event| scope.can_access(&event.organiser));
         if scope == OrganiserScope::default() || is_visible() { Ok(()) } else { Err(status::unknown_event()) }
@@ -214,7 +218,16 @@ impl Partners {
     }
 }
 
-/// Returns the call's span, if it is traced.
+/// Parses the header `PARTNER/CHANNEL`, in which a forwarding node names the reader.
+fn forwarded_reader(request: &dyn RequestHead) -> Option<ReaderIdentity> {
+    let (partner, channel) = request.metadata().get(READER_HEADER)?.to_str().ok()?.split_once('/')?;
+    Some(ReaderIdentity {
+        partner: PartnerId(partner.parse().ok()?),
+        channel: ChannelId(channel.parse().ok()?),
+        bound: OrganiserScope::default(),
+    })
+}
+
 fn call_span(request: &dyn RequestHead) -> Option<Arc<CallSpan>> {
     request.extensions().get().cloned()
 }
@@ -228,7 +241,7 @@ pub enum CallCategory {
 
 /// The port on which a service is mounted.
 #[derive(Clone)]
-#[allow(clippy::large_enum_variant)] // The variants are released, and a service holds only one.
+#[allow(clippy::large_enum_variant)] // A service holds only one.
 pub enum Port {
     /// The partner port. API keys are checked, and reads may be forwarded to another node.
     Partners(Partners),
@@ -256,17 +269,7 @@ impl Port {
                 };
                 Ok(ReaderIdentity::of(&caller))
             }
-            Port::Peers(_) => request
-                .metadata()
-                .get(READER_HEADER)
-                .and_then(|value| value.to_str().ok()?.split_once('/'))
-                .and_then(|(partner, channel)| {
-                    Some(ReaderIdentity {
-                        partner: PartnerId(partner.parse().ok()?),
-                        channel: ChannelId(channel.parse().ok()?),
-                        bound: OrganiserScope::default(),
-                    })
-                })
+            Port::Peers(_) => forwarded_reader(request)
                 .ok_or_else(|| Status::unauthenticated("the forwarded request has no partner ID")),
         }
     }

@@ -12,7 +12,7 @@ use tonic::{Request, Status};
 use crate::privacy::SubjectCall;
 use crate::sales::parse_id;
 use crate::status::unavailable;
-use crate::{Port, status};
+use crate::{Port, output, status};
 
 pub(crate) async fn check(
     port: &Port,
@@ -36,10 +36,11 @@ pub(crate) async fn check(
     let cards = Box::pin(customers.cards_with_key(&entry.organiser, key)).await.map_err(unavailable)?;
     let benefit = customers.benefit(event, &cards, call.caller.channel, hold).await.map_err(unavailable)?;
     let mut response = pb::CheckMemberResponse::default();
+    // A membership plan is sold as an event of its own.
     for (plan, found) in &cards {
         response.cards.extend(found.cards.iter().map(|card: &Card| pb::MembershipCard {
             event_id: plan.0,
-            order_id: card.order.0.to_be_bytes().to_vec().into(),
+            order_id: output::id(card.order.0),
             place: u32::from(card.number.place) + 1,
             member_class: found.plan.class.as_str().into(),
             status: card.status.name().into(),
@@ -48,12 +49,12 @@ pub(crate) async fn check(
             can_renew: card.can_renew && found.is_on_sale,
         }));
     }
-    if let Some((member, left)) = &benefit {
-        (response.member, response.tickets_left) = (member.class.as_str().into(), *left);
+    if let Some((member, tickets_left)) = &benefit {
+        (response.member, response.tickets_left) = (member.class.as_str().into(), *tickets_left);
     }
     if let Some(hold) = hold.filter(|_| message.attach && !cards.is_empty()) {
         let member = benefit.map(|(member, _)| Box::new(member));
-        call.send(vec![(event.0, Service::AttachMember { hold, member })]).await?;
+        call.send(vec![(event, Service::AttachMember { hold, member })]).await?;
     }
     Ok(response)
 }

@@ -44,17 +44,13 @@ impl Drop for CallMeter {
 
 #[derive(Clone)]
 pub struct Meter {
-    metrics: Arc<RpcMetrics>,
-    tracer: Tracer,
-    auth: Authenticator,
-    slow_calls: Arc<SlowCalls>,
+    pub metrics: Arc<RpcMetrics>,
+    pub tracer: Tracer,
+    pub auth: Authenticator,
+    pub slow_calls: Arc<SlowCalls>,
 }
 
 impl Meter {
-    pub fn new(metrics: Arc<RpcMetrics>, tracer: Tracer, auth: Authenticator, slow_calls: SlowCalls) -> Meter {
-        Meter { metrics, tracer, auth, slow_calls: Arc::new(slow_calls) }
-    }
-
     /// Begins the span of a traced call. Callers without a key are never traced.
     fn trace<B>(
         &self,

@@ -193,6 +193,7 @@ pub struct RpcMetrics {
     requests: IntCounterVec,
     /// Indexed by method and code. Each counter is looked up on first use.
     counters: [[OnceLock<IntCounter>; CODES.len()]; METHOD_COUNT],
+    /// `seconds` caches the children of `durations` by method, and `in_flight` those of `gauges`.
     durations: HistogramVec,
     seconds: [OnceLock<Histogram>; METHOD_COUNT],
     gauges: IntGaugeVec,
@@ -208,8 +209,7 @@ impl RpcMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<RpcMetrics> {
         let seconds = register_histogram_vec_with_registry!(
             "onsale_rpc_seconds",
-            "Time from request headers to response headers, in seconds. For streams, this \
-             is the time to open.",
+            "Time from request headers to response headers, in seconds. For streams, this is the time to open.",
             &["method"],
             BUCKETS.to_vec(),
             registry
@@ -226,7 +226,7 @@ impl RpcMetrics {
             &["form"],
             registry
         )?;
-        let labels: [&str; METHOD_COUNT] = std::array::from_fn(|at| Method(at).label());
+        let labels: [&str; METHOD_COUNT] = std::array::from_fn(|index| Method(index).label());
         Ok(RpcMetrics {
             requests: register_int_counter_vec_with_registry!(
                 "onsale_rpc_requests_total",
@@ -235,18 +235,18 @@ impl RpcMetrics {
                 registry
             )?,
             counters: std::array::from_fn(|_| Default::default()),
-            seconds: std::array::from_fn(|at| {
-                if Method(at).is_rare() {
+            seconds: std::array::from_fn(|index| {
+                if Method(index).is_rare() {
                     return OnceLock::new();
                 }
-                seconds.with_label_values(&[labels[at]]).into()
+                seconds.with_label_values(&[labels[index]]).into()
             }),
             durations: seconds,
-            in_flight: std::array::from_fn(|at| {
-                if LAZY_GAUGES.contains(&labels[at]) {
+            in_flight: std::array::from_fn(|index| {
+                if LAZY_GAUGES.contains(&labels[index]) {
                     return OnceLock::new();
                 }
-                in_flight.with_label_values(&[labels[at]]).into()
+                in_flight.with_label_values(&[labels[index]]).into()
             }),
             gauges: in_flight,
             connections: register_int_gauge_with_registry!(
@@ -263,8 +263,7 @@ impl RpcMetrics {
             nested_calls: calls.with_label_values(&["nested"]),
             refused_calls: register_int_counter_with_registry!(
                 "onsale_session_refused_calls_total",
-                "Session calls refused immediately because they were malformed or exceeded \
-                 a limit.",
+                "Session calls refused immediately because they were malformed or exceeded a limit.",
                 registry
             )?,
         })
@@ -325,7 +324,7 @@ mod tests {
 
     #[test]
     fn method_labels_are_unique() {
-        let mut labels: Vec<_> = (0..METHOD_COUNT).map(|at| Method(at).label()).collect();
+        let mut labels: Vec<_> = (0..METHOD_COUNT).map(|index| Method(index).label()).collect();
         labels.sort_unstable();
         labels.dedup();
         assert_eq!(labels.len(), METHOD_COUNT, "{labels:?}");

@@ -59,13 +59,13 @@ impl MultiplexService for Multiplex {
         let timeout = deadline::timeout(request.metadata())?;
         let end = partner_stream_end(&self.partners, Method::MULTIPLEX, caller.clone(), None, timeout);
         let calls = Calls {
-            node: self.clone(),
+            multiplex: self.clone(),
             caller,
             authorization: request.metadata().as_ref().get(AUTHORIZATION).cloned(),
             certified: request.extensions().get().cloned(),
             running: FuturesUnordered::new(),
             unsent: VecDeque::new(),
-            bytes: 0,
+            outstanding_bytes: 0,
         };
         let (sender, mut messages) = mpsc::channel(1);
         tokio::spawn(calls.run(request.into_inner(), Box::pin(end), sender));
@@ -75,13 +75,13 @@ impl MultiplexService for Multiplex {
 
 /// The outstanding calls of one stream.
 struct Calls {
-    node: Multiplex,
+    multiplex: Multiplex,
     caller: Caller,
     authorization: Option<HeaderValue>,
     certified: Option<ClientIdentity>,
     running: FuturesUnordered<BoxFuture<'static, Finished>>,
     unsent: VecDeque<MultiplexResult>,
-    bytes: usize,
+    outstanding_bytes: usize,
 }
 
 struct Finished {
@@ -98,14 +98,14 @@ impl Calls {
         mut end: BoxFuture<'static, Status>,
         sender: mpsc::Sender<Reply>,
     ) {
-        let config = self.node.partners.config.clone();
-        let mut meter = CallMeter::begin(&self.node.partners.metrics, Method::MULTIPLEX);
+        let config = self.multiplex.partners.config.clone();
+        let mut meter = CallMeter::begin(&self.multiplex.partners.metrics, Method::MULTIPLEX);
         let (mut received, mut received_at) = (VecDeque::new(), Instant::now());
         // Once this is set, nothing more is read.
         let mut final_status: Option<Status> = None;
         let final_status = loop {
             while self.count() < config.session_calls.max(1)
-                && self.bytes < OUTSTANDING_BYTES_MAX
+                && self.outstanding_bytes < OUTSTANDING_BYTES_MAX
                 && let Some(call) = received.pop_front()
             {
                 self.start(call, received_at);
@@ -154,8 +154,8 @@ impl Calls {
         }
         let (call_id, request_bytes) = (call.call_id, call.request.len());
         let event = SaleId(event_id(&call.request));
-        self.bytes += request_bytes;
-        let response = self.request(&call).map(|it| self.node.services.call(it));
+        self.outstanding_bytes += request_bytes;
+        let response = self.request(&call).map(|it| self.multiplex.services.call(it));
         let result = async move {
             let Ok(response) = response?.await;
             read_response(response).await
@@ -187,8 +187,8 @@ impl Calls {
             request = request.extension(certified.clone());
         }
         if call.timeout_ms > 0 {
-            // The header has at most eight digits.
-            request = request.header(&deadline::TIMEOUT, format!("{}m", call.timeout_ms.min(99_999_999)));
+            let timeout_ms = u64::from(call.timeout_ms).min(deadline::TIMEOUT_MS_MAX);
+            request = request.header(&deadline::TIMEOUT, format!("{timeout_ms}m"));
         }
         let frame = Bytes::from([&prefix(call.request.len())[..], &call.request[..]].concat());
         request.body(Body::new(Full::new(frame))).map_err(status::internal_error)
@@ -205,10 +205,10 @@ impl Calls {
             }
         }
         // The hint must not reveal that another organiser's event exists.
-        let partners = &self.node.partners;
+        let partners = &self.multiplex.partners;
         result.is_leader = matches!(partners.router.leader_location(call.event), LeaderLocation::Here)
             && partners.check_visible(&self.caller, call.event).is_ok();
-        self.bytes = self.bytes + result.encoded_len() - call.request_bytes;
+        self.outstanding_bytes = self.outstanding_bytes + result.encoded_len() - call.request_bytes;
         self.unsent.push_back(result);
     }
 
@@ -223,7 +223,7 @@ impl Calls {
             bytes += result.encoded_len();
             results.push(result);
         }
-        self.bytes -= bytes;
+        self.outstanding_bytes -= bytes;
         MultiplexResponse { results }
     }
 }

@@ -44,13 +44,13 @@ pub(crate) async fn get(
 ) -> Result<pb::GetOfferResponse, Status> {
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let message = request.into_inner();
-    let event_id = message.event_id;
-    let again = message.with_calendar_id.then(|| message.clone());
+    let event_id = SaleId(message.event_id);
+    let retry = message.with_calendar_id.then(|| message.clone());
     let response = read(port, seat_maps, message, reader, Consistency::Any, deadline).await?;
     // The ID is derived from the ticket secret, which an event gets when it is first needed. An archived event that was
     // not loaded has no categories.
     let lacks_id = |it: &pb::SaleOffer| it.calendar_id.is_empty() && !it.categories.is_empty();
-    if let Some(message) = again.filter(|_| response.offer.as_ref().is_some_and(lacks_id)) {
+    if let Some(message) = retry.filter(|_| response.offer.as_ref().is_some_and(lacks_id)) {
         let tickets = crate::tickets::Tickets::new(port.clone());
         if Box::pin(tickets.make_secret(event_id, deadline)).await.is_ok() {
             return Box::pin(read(port, seat_maps, message, reader, Consistency::Leader, deadline)).await;
@@ -59,6 +59,7 @@ pub(crate) async fn get(
     Ok(response)
 }
 
+/// Reads the offer from a replica or a peer, adds this node's settings, and omits it if the caller's ETag matches.
 async fn read(
     port: &Port,
     seat_maps: &SeatMaps,
@@ -85,14 +86,14 @@ async fn read(
                 move |sale, now_ms| {
                     let listed = day.and_then(|day| day.sections(sale, channel, now_ms));
                     let tickets = Offer::of(sale, listed.as_deref(), channel, now_ms);
-                    let mut offer = from_sale(sale, channel, now_ms);
+                    let mut offer = limits_and_terms(sale, channel, now_ms);
                     if let Some(secret) = sale.ticket_secret().filter(|_| with_calendar_id) {
-                        offer.calendar_id = calendar_id(id.0, secret);
+                        offer.calendar_id = calendar_id(id, secret);
                     }
                     let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
                     (summary, Some((tickets, offer, listed)))
                 },
-                move |note: &ArchiveSummary| skip_archive.then(|| (note.sale.clone(), None)),
+                move |cached: &ArchiveSummary| skip_archive.then(|| (cached.sale.clone(), None)),
             );
             let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer, listed)) = parts {
@@ -112,8 +113,7 @@ async fn read(
                 let pb::PriceRange { currency, decimals, .. } = summary.prices.clone().unwrap_or_default();
                 pb::SaleOffer { currency, decimals, ..pb::SaleOffer::default() }
             };
-            let entry = port.router().event(id);
-            let entry = entry.ok_or_else(status::unknown_event)?;
+            let entry = port.router().event(id).ok_or_else(status::unknown_event)?;
             (catalogue::full_event(entry, Some(summary)), offer)
         }
     };
@@ -129,8 +129,7 @@ async fn read(
     Ok(response)
 }
 
-/// Returns the sale's limits and terms.
-fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
+fn limits_and_terms(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
     let (limits, privacy) = (sale.channel_limits(channel), sale.vault().terms());
     let data_use =
         |term: &Term| Some(pb::DataUse { statement: term.statement.clone(), keep_days: term.keep_days.into() });
@@ -241,7 +240,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     offer.sends_email &= notifier.sends_email(&event.organiser, destinations);
     offer.takes_opt_in = offer.sends_email;
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
-    crate::season::events::add_to(offer, event.event_id, partners);
+    crate::season::events::add_to(offer, SaleId(event.event_id), partners);
     offer.basket_events_max = onsale_domain::packages::baskets::EVENTS_MAX as u32;
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.google_api.is_some();
@@ -279,10 +278,9 @@ fn hide_unreliable_bank_transfer(offer: &mut pb::SaleOffer, event: &pb::Event, p
         // Confirming the clock postpones that deadline, which must not move it past the event's start.
         let starts_ms = u64::try_from(event.starts_at_ms).unwrap_or(0);
         let has_reliable_deadline = |within_ms: u64| {
-            let wait = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);
-            within_ms == 0 || (gap_ms < within_ms / 2 && !wait.contains(&starts_ms))
+            let until_deadline = clock.confirmed_ms()..clock.now_ms().saturating_add(within_ms);
+            within_ms == 0 || (gap_ms < within_ms / 2 && !until_deadline.contains(&starts_ms))
         };
-        let providers = &mut offer.providers;
-        providers.retain(|it| has_reliable_deadline(it.pay_within_ms));
+        offer.providers.retain(|it| has_reliable_deadline(it.pay_within_ms));
     }
 }

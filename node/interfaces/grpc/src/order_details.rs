@@ -23,7 +23,7 @@ use tonic::Status;
 
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{linearizable, parse_id};
-use crate::{Port, invoices, orders, peer, status};
+use crate::{Port, invoices, orders, output, peer, status};
 
 /// Actions are computed for at most this many tickets, because each ticket's checks scan its whole order.
 const ACTIONS_MAX: usize = 100;
@@ -44,10 +44,9 @@ pub(crate) async fn get(
     reader: ReaderIdentity,
     deadline: Instant,
 ) -> Result<pb::GetOrderDetailsResponse, Status> {
-    let event_id = message.event_id;
+    let event_id = SaleId(message.event_id);
     let id = OrderId(parse_id("order_id", &message.order_id)?);
-    let sale = SaleId(event_id);
-    let location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
+    let location = reads::find_replica(port, reader, event_id, Consistency::Leader, deadline).await?;
     let mut details = match location {
         Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await?,
         Location::Local(replica) => {
@@ -94,9 +93,10 @@ pub(crate) fn check_readable(sale: &Sale, id: OrderId, reader: PartnerId, is_own
 }
 
 impl EncryptedDetails {
+    /// With `actions_at_ms`, it also reports what the buyer may do with each ticket at that time.
     fn read(
         sale: &Sale,
-        event_id: u64,
+        event_id: SaleId,
         id: OrderId,
         partner: PartnerId,
         actions_at_ms: Option<u64>,
@@ -118,19 +118,19 @@ impl EncryptedDetails {
             let allowed: TicketActions = allowed.unwrap_or_default();
             let gift = sale.gift(ticket.number).map(|gift| {
                 let place = ticket.number.place;
-                let can_end = |by_giver| {
+                let [can_recall, can_give_back] = [true, false].map(|by_giver| {
                     at_ms.is_some_and(|at_ms| sale.check_end_gift(partner, id, place, gift.id, by_giver, at_ms).is_ok())
-                };
+                });
                 pb::Gift {
                     id: gift.id,
                     is_pending: gift.is_pending,
                     recipient: None,
                     entry: entry_id(recipient(ticket)),
-                    can_recall: can_end(true),
-                    can_give_back: can_end(false),
+                    can_recall,
+                    can_give_back,
                 }
             });
-            // Callers show the code to the person in the `recipient` fields, so those omit an invitee.
+            // Callers show the ticket's code to the person in the `recipient` fields, so a pending gift has none.
             let accepted = gift.as_ref().filter(|gift| !gift.is_pending);
             pb::TicketActions {
                 place: u32::from(ticket.number.place) + 1,
@@ -158,7 +158,7 @@ impl EncryptedDetails {
                 .rebooked
                 .iter()
                 .filter(|it| it.reversal.is_some())
-                .map(|it| pb::OtherDate { event_id: it.event.0, order_id: it.order.0.to_be_bytes().to_vec().into() })
+                .map(|it| pb::OtherDate { event_id: it.event.0, order_id: output::id(it.order.0) })
                 .collect(),
             returned: after_sale.returned,
             refund_due_elsewhere: sale.refund_due_elsewhere(id),

@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::join_all;
 use onsale_api::sets::set_of;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::Origin;
 use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Requester, Search};
@@ -19,7 +20,9 @@ use tonic::{Request, Status};
 
 use crate::{Port, order_details, output, privacy};
 
+/// The most orders that one call reads.
 const EXAMINED_MAX: usize = 500;
+/// How long to wait for the other addresses of a customer whose records were merged.
 const MERGED_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) async fn list(
@@ -54,7 +57,7 @@ pub(crate) async fn list(
         batch.retain(|order| examined.insert(order.clone()));
         let mut reads = Vec::new();
         for (event_id, order_id) in batch.clone() {
-            let message = pb::GetOrderDetailsRequest { event_id, order_id, with_actions: false };
+            let message = pb::GetOrderDetailsRequest { event_id: event_id.0, order_id, with_actions: false };
             reads.push(order_details::get(port, message, reader, deadline));
         }
         let reads = join_all(reads).await;
@@ -93,7 +96,7 @@ async fn awaited_orders(search: &Search, findings: &Findings) -> Result<Vec<pb::
             && part.contact.is_some_and(|(it, _)| it == entry.kept)
         {
             awaited.push(pb::ListedOrder {
-                event_id: entry.event_id,
+                event_id: entry.event_id.0,
                 order: Some(pb::GetOrderResponse { order_id: output::id(order.0), ..Default::default() }),
                 order_url: entry.person.order_url.clone(),
                 email_changes: part.state.email_changes,
@@ -105,7 +108,7 @@ async fn awaited_orders(search: &Search, findings: &Findings) -> Result<Vec<pb::
 }
 
 /// Returns the orders that the entries are contacts for, newest last.
-fn first_orders(mut entries: Vec<&Entry>) -> Vec<(u64, Bytes)> {
+fn first_orders(mut entries: Vec<&Entry>) -> Vec<(SaleId, Bytes)> {
     entries.sort_by_key(|entry| entry.kept.at_ms);
     let order = |entry: &Entry| match entry.kept.origin {
         Origin::Order { order } | Origin::Recipient { order, .. } => Some((entry.event_id, output::id(order.0))),
@@ -116,12 +119,12 @@ fn first_orders(mut entries: Vec<&Entry>) -> Vec<(u64, Bytes)> {
 
 /// Returns the order and those of its gifts that still have one of the entries as their contact.
 fn listed_orders(
-    event_id: u64,
+    event_id: SaleId,
     details: &pb::GetOrderDetailsResponse,
     entries: &BTreeSet<String>,
 ) -> Vec<pb::ListedOrder> {
     let listed = |gift_place, order_url: &str, ticket_count| pb::ListedOrder {
-        event_id,
+        event_id: event_id.0,
         order: details.order.clone(),
         gift_place,
         order_url: order_url.to_owned(),

@@ -15,10 +15,9 @@ use tokio::time::{Instant, sleep};
 use tonic::{Request, Status};
 
 use crate::feed_position::Position;
-use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
-use crate::seats::until_ended;
+use crate::seats::{metered, until_ended};
 use crate::stream_end::stream_end;
 use crate::{CallCategory, Port, deadline, staleness};
 
@@ -33,11 +32,10 @@ pub type Orders = BoxStream<'static, Result<WatchOrdersResponse, Status>>;
 
 pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<Orders, Status> {
     let reader = port.admit_reader(CallCategory::Reporting, &request)?;
-    let event_id = request.get_ref().event_id;
-    let end = stream_end(port, Method::WATCH_ORDERS, &request, event_id)?;
+    let sale = SaleId(request.get_ref().event_id);
+    let end = stream_end(port, Method::WATCH_ORDERS, &request, sale)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     let message = request.into_inner();
-    let sale = SaleId(event_id);
     let position = Position::parse(sale, &message.position, port.router().cluster())?;
     let mut location = reads::find_replica(port, reader, sale, Consistency::Any, deadline).await?;
     // An unknown position restarts the feed from the first order. This replica may merely lag, so ask the leader then.
@@ -62,14 +60,7 @@ pub async fn watch(port: &Port, request: Request<WatchOrdersRequest>) -> Result<
             response.into_inner().map_err(reads::peer_error).boxed()
         }
     };
-    let stream = until_ended(orders, end);
-    // A stream that a peer has forwarded is metered by that peer.
-    let Port::Partners(partners) = port else {
-        return Ok(stream);
-    };
-    let mut meter = CallMeter::begin(&partners.metrics, Method::WATCH_ORDERS);
-    let stream = stream.inspect_err(move |status| meter.set_code(status.code()));
-    Ok(stream.boxed())
+    Ok(metered(port, Method::WATCH_ORDERS, until_ended(orders, end)))
 }
 
 /// Schedules a stream's next `caught_up` message, which tells the partner that it has received every order so far.

@@ -27,7 +27,7 @@ const OPTION_BYTES_MAX: usize = 200;
 pub struct Page {
     /// `None` for the built-in sandbox and bank transfers, which have no page.
     provider: Option<Arc<Provider>>,
-    pub(crate) event_id: u64,
+    pub(crate) event_id: SaleId,
     options: PageOptions,
     /// How far real time, which the provider uses, is ahead of the sale's log time. It is nonzero only while a jump in
     /// the host's clock is unconfirmed.
@@ -39,54 +39,26 @@ impl Page {
     pub fn new(request: &mut StartPaymentRequest, partners: &Partners) -> Result<Page, Vec<FieldViolation>> {
         let mut violations = Violations::default();
         let mut options = page_options(request, &mut violations);
-        let clock_gap_ms = if partners.clock.is_confirmed() {
-            0
-        } else {
-            // It is rounded, so that a retry gets the same page.
-            let confirmed_ms = partners.clock.confirmed_ms();
-            partners.clock.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
-        };
+        let event_id = SaleId(request.event_id);
+        let clock_gap_ms = clock_gap_ms(partners);
         let transfer = onsale_core::orders::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer) {
             request.provider = transfer.into();
-            return violations.finish(Page { provider: None, event_id: request.event_id, options, clock_gap_ms });
+            return violations.finish(Page { provider: None, event_id, options, clock_gap_ms });
         }
         if request.provider.eq_ignore_ascii_case(built_in::NAME) {
-            let event_id = request.event_id;
-            let event = partners.router.event(SaleId(event_id));
+            let event = partners.router.event(event_id);
             if !event.is_some_and(|event| event.test_mode) {
-                let reason = "the built-in sandbox is only for events in test mode";
-                violations.add("provider", reason);
+                violations.add("provider", "the built-in sandbox is only for events in test mode");
             }
             request.provider = built_in::NAME.into();
             return violations.finish(Page { provider: None, event_id, options, clock_gap_ms });
         }
-        let providers = partners.config.providers.offered_by(SaleId(request.event_id));
+        let providers = partners.config.providers.offered_by(event_id);
         // An empty name selects the event's first provider.
         let provider = providers.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
         if provider.is_none() {
-            let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
-            let named = partners.config.providers.named_by_event(SaleId(request.event_id));
-            let withheld = named.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
-            let reason = match names.as_slice() {
-                _ if withheld.is_some_and(|it| it.live_account().is_some())
-                    && partners.config.providers.is_on_copy() =>
-                {
-                    "this is a test copy, which calls no payment provider. Use a sandbox, or the real installation"
-                        .into()
-                }
-                _ if withheld.is_some_and(|it| !it.is_test_mode()) => {
-                    format!("an event in test mode takes no real money. Use {}, or leave test mode", built_in::NAME)
-                }
-                _ if withheld.is_some() => {
-                    format!("{}. Use an account with live credentials", providers::Providers::BARRED)
-                }
-                [] => "no payment provider is configured. Connect an account in the console, or add one under \
-                     [[payment.providers]]"
-                    .into(),
-                names => format!("must be one of the configured providers: {}", names.join(", ")),
-            };
-            violations.add("provider", reason);
+            violations.add("provider", why_unavailable(request, partners));
         }
         let provider = violations.finish(provider)?.ok_or_else(Vec::new)?;
         provider.name.as_str().clone_into(&mut request.provider);
@@ -94,7 +66,7 @@ impl Page {
         if provider.live_account().is_some() {
             options.purchase = purchase(request, partners);
         }
-        Ok(Page { provider: Some(Arc::clone(provider)), event_id: request.event_id, options, clock_gap_ms })
+        Ok(Page { provider: Some(Arc::clone(provider)), event_id, options, clock_gap_ms })
     }
 
     /// Says on the page that the payment covers this many other events too.
@@ -124,7 +96,7 @@ impl Page {
         let (PaymentState::Awaiting, Ok(order), Some(provider)) = (payment.state(), order, &self.provider) else {
             return payment;
         };
-        let id = PaymentId { event: self.event_id, order };
+        let id = PaymentId { event: self.event_id.0, order };
         let money = Money::new(&payment.currency, payment.amount);
         let terms = providers::terms(id, money, payment.started_at_ms);
         let mut options = Cow::Borrowed(&self.options);
@@ -149,8 +121,7 @@ impl Page {
                 provider,
                 amount,
                 currency,
-                "cannot create a payment page: the provider does not support this amount or \
-                 currency"
+                "cannot create a payment page: the provider does not support this amount or currency"
             );
             payment.refusal =
                 format!("{provider} does not support this amount in {currency}. It may be below the minimum");
@@ -160,13 +131,44 @@ impl Page {
     }
 }
 
+fn clock_gap_ms(partners: &Partners) -> u64 {
+    // The gap is rounded down, so that a retry gets the same page.
+    const STEP_MS: u64 = 10_000;
+    if partners.clock.is_confirmed() {
+        return 0;
+    }
+    let confirmed_ms = partners.clock.confirmed_ms();
+    partners.clock.now_ms().saturating_sub(confirmed_ms) / STEP_MS * STEP_MS
+}
+
+/// Explains why the event does not offer the requested provider.
+fn why_unavailable(request: &StartPaymentRequest, partners: &Partners) -> String {
+    let (all, event) = (&partners.config.providers, SaleId(request.event_id));
+    let (offered, named) = (all.offered_by(event), all.named_by_event(event));
+    let names: Vec<&str> = offered.iter().map(|it| it.name.as_str()).collect();
+    let withheld = named.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
+    match withheld {
+        Some(provider) if provider.live_account().is_some() && all.is_on_copy() => {
+            "this is a test copy, which calls no payment provider. Use a sandbox, or the real installation".into()
+        }
+        Some(provider) if !provider.is_test_mode() => {
+            format!("an event in test mode takes no real money. Use {}, or leave test mode", built_in::NAME)
+        }
+        Some(_) => format!("{}. Use an account with live credentials", providers::Providers::BARRED),
+        None if names.is_empty() => {
+            "no payment provider is configured. Connect an account in the console, or add one under \
+             [[payment.providers]]"
+                .into()
+        }
+        None => format!("must be one of the configured providers: {}", names.join(", ")),
+    }
+}
+
 /// Fills in the purchase details that the request and the event provide. `add_url` adds the rest.
 fn purchase(request: &StartPaymentRequest, partners: &Partners) -> Purchase {
     let contact = request.contact.as_deref();
-    let option = |name: &str, fallback: Option<&String>| {
-        let value = request.options.get(name).or(fallback);
-        value.cloned().unwrap_or_default()
-    };
+    let option =
+        |name: &str, fallback: Option<&String>| request.options.get(name).or(fallback).cloned().unwrap_or_default();
     let mut purchase = Purchase {
         language: option("language", contact.map(|it| &it.language)),
         email: option("email", contact.map(|it| &it.mail)),
@@ -190,8 +192,7 @@ fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> P
         violations.add("group_number", "requires a contact. Without one, call JoinGroup after the payment");
     }
     if return_url.len() > URL_BYTES_MAX {
-        let reason = format!("must be at most {URL_BYTES_MAX} bytes");
-        violations.add("return_url", reason);
+        violations.add("return_url", format!("must be at most {URL_BYTES_MAX} bytes"));
     }
     let is_web = |url: &str| {
         let scheme = url.split_once("://").map_or("", |(scheme, _)| scheme);
@@ -207,8 +208,7 @@ fn page_options(request: &StartPaymentRequest, violations: &mut Violations) -> P
     let mut texts = options.iter().flat_map(|(name, value)| [name, value]);
     if options.len() > OPTIONS_MAX || texts.any(is_long) {
         let reason = format!(
-            "must have at most {OPTIONS_MAX} entries, with names and values of at most \
-                 {OPTION_BYTES_MAX} bytes each"
+            "must have at most {OPTIONS_MAX} entries, with names and values of at most {OPTION_BYTES_MAX} bytes each"
         );
         violations.add("options", reason);
     }

@@ -39,8 +39,7 @@ impl Payments {
     ) -> Result<Payment, Status> {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let sale = SaleId(message.event_id);
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
-        let replica = match location.await? {
+        let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let response = peer::forward(channel, message, reader, deadline).await?;
@@ -49,11 +48,9 @@ impl Payments {
         };
         let read = async {
             replica.read_barrier().await?;
-            let read = replica.read(move |sale| payment::status(sale, id, reader.partner));
-            read.await
+            replica.read(move |sale| payment::status(sale, id, reader.partner)).await
         };
-        let result = reads::await_local(deadline, read).await?;
-        result.map_err(status::refused)
+        reads::await_local(deadline, read).await?.map_err(status::refused)
     }
 }
 
@@ -89,8 +86,7 @@ impl Payments {
                 }),
                 log_index: result.log_index,
             }),
-            // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::refused(Rejection::UnknownPayment)),
+            _ => Err(status::payment_forgotten()),
         }
     }
 

@@ -20,15 +20,16 @@ use crate::reads::{self, Consistency, Location};
 use crate::{CallCategory, Port, peer, status};
 
 #[derive(Clone)]
-pub struct Prices(pub(crate) Port);
+pub struct Prices {
+    pub(crate) port: Port,
+}
 
-/// The rpcs of `PricesService`.
 impl Prices {
     pub async fn get_price_list(&self, request: Request<GetPriceListRequest>) -> Result<GetPriceListResponse, Status> {
-        let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let replica = match reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
@@ -49,17 +50,18 @@ impl Prices {
     }
 
     pub async fn quote_tickets(&self, request: Request<QuoteTicketsRequest>) -> Result<QuoteTicketsResponse, Status> {
-        let (reader, deadline) = reads::admit(&self.0, CallCategory::Selling, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
-        let QuoteInput { spots, options, buyer } = parse_quote(&message).map_err(status::bad_request)?;
+        let QuoteInput { locations, options, buyer } = parse_quote(&message).map_err(status::bad_request)?;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let replica = match reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let channel = reader.channel;
-        let quote_within = |allowances: Vec<Allowance>| {
-            let spots = spots.clone();
+        // An allowance says how much is left of a promo code that events share.
+        let quote_with = |allowances: Vec<Allowance>| {
+            let locations = locations.clone();
             replica.read_with_options(options.clone(), move |sale, now_ms, options| {
                 let mut skipped = Vec::new();
                 let on_step = |step| {
@@ -67,19 +69,25 @@ impl Prices {
                         skipped.push((rule, reason));
                     }
                 };
-                let query =
-                    QuoteQuery { now_ms, partner: reader.partner, channel, buyer, options: &options, spots: &spots };
+                let query = QuoteQuery {
+                    now_ms,
+                    partner: reader.partner,
+                    channel,
+                    buyer,
+                    options: &options,
+                    spots: &locations,
+                };
                 let quote = sale.quote(&query, &allowances, on_step);
                 quote.map(|priced| (sale.allowance_queries(&priced.price), priced, skipped))
             })
         };
-        let mut quote = reads::await_local(deadline, quote_within(Vec::new())).await?;
-        // Other events may have used up a shared promo code.
+        let mut quote = reads::await_local(deadline, quote_with(Vec::new())).await?;
+        // If the price uses such a code, fetch its allowance and quote again.
         if let Ok((queries, ..)) = &mut quote
             && !queries.is_empty()
         {
-            let left = shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
-            quote = reads::await_local(deadline, quote_within(left)).await?;
+            let left = shared_codes::allowances(self.port.router().as_ref(), std::mem::take(queries)).await;
+            quote = reads::await_local(deadline, quote_with(left)).await?;
         }
         let (_, priced, skipped) = quote.map_err(status::refused)?;
         // `limits` are the price list's rules.
@@ -99,14 +107,14 @@ impl Prices {
 
 struct QuoteInput {
     /// The category and section of each ticket.
-    spots: Vec<PriceLocation>,
+    locations: Vec<PriceLocation>,
     options: PurchaseOptions,
     buyer: BuyerId,
 }
 
 fn parse_quote(message: &QuoteTicketsRequest) -> Result<QuoteInput, Vec<tonic_types::FieldViolation>> {
     let mut violations = Violations::default();
-    let (mut spots, mut options) = (Vec::new(), PurchaseOptions::default());
+    let (mut locations, mut options) = (Vec::new(), PurchaseOptions::default());
     for (index, line) in message.lines.iter().take(TICKETS_MAX + 1).enumerate() {
         let field = format!("lines[{index}]");
         let Some(tickets) = &line.tickets else {
@@ -122,18 +130,18 @@ fn parse_quote(message: &QuoteTicketsRequest) -> Result<QuoteInput, Vec<tonic_ty
         let next = options.tickets.len();
         read_types(line_types, &field, &mut options.tickets, &mut violations);
         let count = options.tickets.get(next).map_or(0, |it| it.count);
-        if spots.len() <= TICKETS_MAX {
-            let spot = PriceLocation { category, section };
-            spots.extend(std::iter::repeat_n(spot, count.into()));
+        if locations.len() <= TICKETS_MAX {
+            let location = PriceLocation { category, section };
+            locations.extend(std::iter::repeat_n(location, count.into()));
         }
     }
-    if !(1..=TICKETS_MAX).contains(&spots.len()) {
+    if !(1..=TICKETS_MAX).contains(&locations.len()) {
         violations.add("lines", format!("must contain 1 to {TICKETS_MAX} tickets"));
     }
     read_buyer(&message.codes, &message.member, &mut options, &mut violations);
     options.trip = read_trip(message.trip.as_ref(), &mut violations);
     let buyer = BuyerId(violations.buyer("buyer", &message.buyer));
-    violations.finish(QuoteInput { spots, options, buyer })
+    violations.finish(QuoteInput { locations, options, buyer })
 }
 
 fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> GetPriceListResponse {

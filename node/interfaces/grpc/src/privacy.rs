@@ -21,7 +21,7 @@ use tonic::{Request, Status};
 
 use crate::call::{Call, RequestHead};
 use crate::status::bad_field;
-use crate::{Partners, Port, deadline, status, unary};
+use crate::{Partners, Port, output, status, unary};
 
 pub(crate) fn search_error(failure: SearchFailure) -> Status {
     match failure {
@@ -50,17 +50,27 @@ pub(crate) async fn seal<M: HasPersonalData + Sync>(
 pub(crate) fn seal_person<'a>(
     port: &'a Port,
     call: &'a Call,
-    event_id: u64,
+    event_id: SaleId,
     person: &'a Person,
 ) -> BoxFuture<'a, Result<Arc<Envelope>, Status>> {
     Box::pin(async move {
         let partners = port.partners()?;
         let caller = partners.caller(&call.new_request(()))?;
-        partners.check_visible(&caller, SaleId(event_id))?;
+        partners.check_visible(&caller, event_id)?;
         let router = Arc::clone(&partners.router);
         let envelope = privacy_search::encrypt_person(router, event_id, caller.partner, person).await;
         envelope.map_err(status::refused)
     })
+}
+
+pub(crate) async fn seal_optional(
+    port: &Port,
+    call: &Call,
+    event_id: SaleId,
+    person: Option<&Person>,
+) -> Result<Option<Arc<Envelope>>, Status> {
+    let Some(person) = person else { return Ok(None) };
+    seal_person(port, call, event_id, person).await.map(Some)
 }
 
 pub(crate) fn parse_query(person: Option<&pb::Person>, partner: PartnerId) -> Result<Criterion, Status> {
@@ -110,8 +120,7 @@ pub(crate) struct SubjectCall<'a> {
 
 impl<'a> SubjectCall<'a> {
     pub fn new(partners: &'a Partners, caller: Caller, request: &dyn RequestHead) -> Result<SubjectCall<'a>, Status> {
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        Ok(SubjectCall { partners, caller, deadline })
+        Ok(SubjectCall { partners, caller, deadline: partners.deadline(request)? })
     }
 
     /// Counts the call against the partner's rate limit for selling.
@@ -147,16 +156,16 @@ impl<'a> SubjectCall<'a> {
     }
 
     /// Executes each command in its event. Returns pairs of event ID and log index.
-    pub async fn send(&self, commands: Vec<(u64, Service)>) -> Result<Vec<(u64, u64)>, Status> {
+    pub async fn send(&self, commands: Vec<(SaleId, Service)>) -> Result<Vec<(SaleId, u64)>, Status> {
         let results = stream::iter(commands).map(|(event_id, service)| async move {
             let request = onsale_domain::command::Request {
                 partner: self.caller.partner,
                 channel: self.caller.channel,
-                key: IdempotencyKey(0),
+                key: IdempotencyKey::NONE,
                 hash: 0,
                 command: service.into(),
             };
-            let log_index = unary::submit_command(self.partners, SaleId(event_id), &request, self.deadline).await?;
+            let log_index = unary::submit_command(self.partners, event_id, &request, self.deadline).await?;
             Ok((event_id, log_index))
         });
         results.buffer_unordered(CONCURRENT_EVENTS).try_collect().await
@@ -179,12 +188,12 @@ pub(crate) async fn export(
         let (order, place) = entry.order_and_position();
         pb::PersonalEntry {
             entry: entry.id(),
-            event_id: entry.event_id,
+            event_id: entry.event_id.0,
             purpose: entry.kept.origin.purpose().name().into(),
             statement: entry.statement.clone(),
             given_at_ms: entry.kept.at_ms,
             kept_until_ms: entry.until_ms,
-            order_id: order.map_or_else(Vec::new, |order| order.0.to_be_bytes().to_vec()).into(),
+            order_id: order.map(|order| output::id(order.0)).unwrap_or_default(),
             place: place.unwrap_or(0),
             texts: entry.person.non_empty_fields(),
         }
@@ -196,7 +205,7 @@ pub(crate) async fn export(
             purpose: "marketing".into(),
             statement: it.wording().into(),
             given_at_ms: it.consent.source.at_ms,
-            order_id: it.consent.source.order.0.to_be_bytes().to_vec().into(),
+            order_id: output::id(it.consent.source.order.0),
             texts: it.texts(organiser, Person::clone).into_iter().collect(),
             ..Default::default()
         }));

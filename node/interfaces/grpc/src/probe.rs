@@ -8,10 +8,11 @@ use futures::future::try_join_all;
 use onsale_cluster::Cluster;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::gateway::boxed;
+use onsale_engine::input::Violations;
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_map::{GroupId, NodeId, ROOT_GROUP, SaleState};
-use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest};
+use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest, ProbeSalesResponse};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
@@ -34,7 +35,11 @@ struct Probe<'a> {
     deadline: Instant,
 }
 
-pub async fn run(port: &Port, request: &Request<ProbeSalesRequest>, key: u128) -> Result<(), Status> {
+pub async fn run(port: &Port, request: Request<ProbeSalesRequest>) -> Result<ProbeSalesResponse, Status> {
+    let request = &request;
+    let mut violations = Violations::default();
+    let key = violations.uuid("idempotency_key", &request.get_ref().idempotency_key);
+    let key = violations.finish(key).map_err(status::bad_request)?;
     let reader = match port {
         Port::Partners(partners) => {
             let caller = partners.caller(request)?;
@@ -52,10 +57,12 @@ pub async fn run(port: &Port, request: &Request<ProbeSalesRequest>, key: u128) -
         deadline: deadline::for_call(request.metadata(), port.timeout())?,
     };
     if matches!(port, Port::Partners(_)) {
-        return reads::await_peer(probe.deadline, probe.check_all()).await;
+        reads::await_peer(probe.deadline, probe.check_all()).await?;
+    } else {
+        // A forwarded probe checks only the groups that it names.
+        reads::await_peer(probe.deadline, probe.check_local(named_groups(request))).await?;
     }
-    // This is a forwarded probe, so check only the groups that it names.
-    reads::await_peer(probe.deadline, probe.check_local(named_groups(request))).await
+    Ok(ProbeSalesResponse {})
 }
 
 pub(crate) fn named_groups(request: &dyn RequestHead) -> Vec<GroupId> {
@@ -81,8 +88,7 @@ impl Probe<'_> {
         if node == self.cluster.node_id() {
             return self.check_local(groups).await;
         }
-        let idempotency_key = self.key.0.to_be_bytes().to_vec().into();
-        let message = ProbeSalesRequest { idempotency_key };
+        let message = ProbeSalesRequest { idempotency_key: crate::output::id(self.key.0) };
         let mut request = peer_request(message, self.reader, Some(self.deadline));
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());

@@ -14,7 +14,7 @@ use crate::{CallCategory, Port, reads, status};
 
 pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfileResponse, Status> {
     let GetProfileRequest { event_id, language } = request.get_ref();
-    let (map, organiser) = organiser(port, request, *event_id)?;
+    let (map, organiser) = organiser(port, request, SaleId(*event_id))?;
     let profile = Profile::listed(&map, &organiser);
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
@@ -35,9 +35,9 @@ pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfi
     })
 }
 
-pub async fn upload(port: &Port, request: &Request<GetUploadRequest>) -> Result<GetUploadResponse, Status> {
+pub async fn upload(port: &Port, request: Request<GetUploadRequest>) -> Result<GetUploadResponse, Status> {
     let GetUploadRequest { event_id, upload_id } = request.get_ref();
-    let (map, organiser) = organiser(port, request, *event_id)?;
+    let (map, organiser) = organiser(port, &request, SaleId(*event_id))?;
     // An event keeps its pictures when it changes organiser.
     let listing = map.listings.get(event_id);
     let is_shown = |id: &str| listing.is_some_and(|it| it.0.media.iter().any(|medium| medium.upload_id == id));
@@ -45,8 +45,7 @@ pub async fn upload(port: &Port, request: &Request<GetUploadRequest>) -> Result<
         .upload_entry(&upload_id.to_ascii_lowercase())
         .filter(|upload| upload.organiser == organiser || is_shown(&upload.id));
     let upload = upload.ok_or_else(status::unknown_upload)?;
-    let cluster = port.router().cluster().cloned();
-    let cluster = cluster.ok_or_else(status::unknown_upload)?;
+    let cluster = port.router().cluster().cloned().ok_or_else(status::unknown_upload)?;
     let content = cluster.read_upload(upload).await;
     Ok(GetUploadResponse {
         media_type: upload.media_type.clone(),
@@ -58,27 +57,26 @@ pub async fn upload(port: &Port, request: &Request<GetUploadRequest>) -> Result<
 
 /// Admits a call, and returns the map and the organiser of an event that the caller may see. An `event_id` of 0 selects
 /// the organiser that the caller is restricted to, or else the default one.
-fn organiser(port: &Port, request: &dyn RequestHead, event_id: u64) -> Result<(Arc<Map>, String), Status> {
+fn organiser(port: &Port, request: &dyn RequestHead, event_id: SaleId) -> Result<(Arc<Map>, String), Status> {
     let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
     let cluster = router.cluster();
     let map = cluster.map(onsale_cluster::Cluster::map).unwrap_or_default();
-    if event_id == 0 {
+    if event_id == SaleId(0) {
         let caller = request.extensions().get::<Caller>();
-        let bound = caller.and_then(|caller| caller.organiser.as_deref());
-        let organiser = bound.unwrap_or_else(|| default_organiser(&map)).to_owned();
+        let own = caller.and_then(|caller| caller.organiser.as_deref());
+        let organiser = own.unwrap_or_else(|| default_organiser(&map)).to_owned();
         return Ok((map, organiser));
     }
-    let event = router.event(SaleId(event_id)).filter(|event| reader.bound.can_access(&event.organiser));
+    let event = router.event(event_id).filter(|event| reader.bound.can_access(&event.organiser));
     let event = event.ok_or_else(status::unknown_event)?;
-    reads::check_draft(port, reader, SaleId(event_id))?;
+    reads::check_draft(port, reader, event_id)?;
     Ok((map, event.organiser))
 }
 
 /// Returns the cluster's only organiser, or an empty name if there are several or none.
 pub(crate) fn default_organiser(map: &Map) -> &str {
-    let organisers = map.sales.values().map(|sale| &sale.organiser);
-    let organisers = organisers.filter(|name| !name.is_empty());
+    let organisers = map.sales.values().map(|sale| &sale.organiser).filter(|name| !name.is_empty());
     let mut names = map.profiles.keys().chain(organisers);
     let first = names.next().map_or("", String::as_str);
     let is_only_one = names.all(|name| name == first);

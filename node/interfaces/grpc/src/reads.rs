@@ -46,8 +46,8 @@ pub(crate) async fn find_replica(
 ) -> Result<Location, Status> {
     let router = port.router();
     let is_peer = matches!(port, Port::Peers(_));
-    // `bound` is the organiser to which the caller is restricted. The default is unrestricted. A replica may know of a
-    // sale before this node's map does, and is cheaper to look up.
+    // A caller that is not restricted to an organiser needs only a replica. That may know of a sale before this node's
+    // map does, and is cheaper to look up.
     let is_visible = reader.bound == OrganiserScope::default() && router.replica(sale).is_some()
         || router.event(sale).is_some_and(|event| reader.bound.can_access(&event.organiser));
     if !is_visible {
@@ -100,10 +100,10 @@ pub(crate) fn check_draft(port: &Port, reader: ReaderIdentity, sale: SaleId) -> 
 /// Admits a read, and returns its caller and deadline.
 pub(crate) fn admit(
     port: &Port,
-    lane: CallCategory,
+    category: CallCategory,
     request: &dyn RequestHead,
 ) -> Result<(ReaderIdentity, Instant), Status> {
-    let reader = port.admit_reader(lane, request)?;
+    let reader = port.admit_reader(category, request)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     Ok((reader, deadline))
 }

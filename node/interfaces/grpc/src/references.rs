@@ -1,13 +1,13 @@
-//! Replaces a partner's reference with an idempotency key, before the call's handler reads that key.
-//!
-//! The text goes into the request's extensions, so every command of the call carries it to its sale.
+//! A *reference* is a partner's own name for a request, such as its order number, sent instead of an idempotency key.
+//! This module derives a key from it before the handler runs. The reference moves into the request's extensions, so
+//! every command of the call carries it to its sale.
 
 mod key;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use onsale_actors::codec::record;
-use onsale_core::ids::{HoldId, PartnerId};
+use onsale_core::ids::{HoldId, PartnerId, SaleId};
 use onsale_core::outcome::Done;
 use onsale_domain::sale::references::attempt;
 use onsale_engine::input::Refused;
@@ -25,19 +25,19 @@ const BYTES_MAX: usize = 255;
 #[derive(Clone)]
 pub(crate) struct Reference(String);
 
-/// What a partner's keys are derived with. A key becomes an order's ID, from which the letters of its ticket numbers
-/// follow, so knowing a reference must not reveal it.
-pub(crate) struct Scope {
+/// The inputs from which a partner's keys are derived. The secret salt keeps a reference from revealing its key, which
+/// becomes an order's ID and so determines part of its ticket numbers.
+pub(crate) struct KeyScope {
     partner: PartnerId,
     salt: Bytes,
 }
 
-impl Scope {
-    /// Gives the cluster its salt, if this is the first reference.
-    pub async fn read(partners: &Partners, partner: PartnerId, deadline: Instant) -> Result<Scope, Status> {
+impl KeyScope {
+    /// Reads the salt from the cluster map, and creates it on first use.
+    pub async fn read(partners: &Partners, partner: PartnerId, deadline: Instant) -> Result<KeyScope, Status> {
         // This router works without a cluster.
         let Some(cluster) = partners.router.cluster() else {
-            return Ok(Scope { partner, salt: Bytes::new() });
+            return Ok(KeyScope { partner, salt: Bytes::new() });
         };
         let mut salt = cluster.map().reference_salt.clone();
         if salt.is_empty() {
@@ -46,25 +46,33 @@ impl Scope {
             let map = timeout_at(deadline, change).await.ok().and_then(Result::ok);
             salt = map.map(|it| it.reference_salt.clone()).filter(|it| !it.is_empty()).ok_or_else(status::no_leader)?;
         }
-        Ok(Scope { partner, salt })
+        Ok(KeyScope { partner, salt })
     }
 }
 
-/// The event, the ID of any hold that the request places, the idempotency key and the reference.
-pub(crate) type Fields<'a> = (u64, Option<&'a mut Bytes>, &'a mut Bytes, &'a mut String);
+/// The fields of a request that its reference affects.
+pub(crate) struct Fields<'a> {
+    event_id: SaleId,
+    /// Set if the request places a hold.
+    hold_id: Option<&'a mut Bytes>,
+    key: &'a mut Bytes,
+    text: &'a mut String,
+}
 
 /// A request that can have a reference.
 pub(crate) trait Referenced: onsale_proto::Rpc + Send {
     fn fields(&mut self) -> Option<Fields<'_>>;
 }
 
+/// Implements `Referenced`. Each row is `MESSAGES => the part of the request that has the fields, its hold ID`.
 macro_rules! referenced {
     ($request:ident, $part:ident: $( $( $message:ident )+ => $path:expr, $hold_id:expr; )+) => {$($(
         impl Referenced for pb::$message {
             fn fields(&mut self) -> Option<Fields<'_>> {
                 let $request = self;
                 let $part = $path;
-                Some(($part.event_id, $hold_id, &mut $part.idempotency_key, &mut $part.reference))
+                let (key, text) = (&mut $part.idempotency_key, &mut $part.reference);
+                Some(Fields { event_id: SaleId($part.event_id), hold_id: $hold_id, key, text })
             }
         }
     )+)+};
@@ -85,7 +93,7 @@ referenced! { request, part:
 
 /// Prepares a unary call. It does nothing to one without a reference.
 pub(crate) async fn accept<M: Referenced>(port: &Port, request: &mut Request<M>) -> Result<(), Status> {
-    if request.get_mut().fields().is_some_and(|(.., text)| !text.is_empty()) {
+    if request.get_mut().fields().is_some_and(|fields| !fields.text.is_empty()) {
         let scope = scope_of(port, request)?.await?;
         if let Some(reference) = take(&scope, request.get_mut()).map_err(status::bad_request)? {
             request.extensions_mut().insert(reference);
@@ -95,22 +103,22 @@ pub(crate) async fn accept<M: Referenced>(port: &Port, request: &mut Request<M>)
 }
 
 /// Boxed, so that calls without a reference do not carry this future.
-fn scope_of<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<BoxFuture<'a, Result<Scope, Status>>, Status> {
+fn scope_of<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<BoxFuture<'a, Result<KeyScope, Status>>, Status> {
     let partners = port.partners()?;
     let partner = partners.caller(request)?.partner;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
-    Ok(Box::pin(Scope::read(partners, partner, deadline)))
+    Ok(Box::pin(KeyScope::read(partners, partner, deadline)))
 }
 
 /// Takes the reference out of a message, and sets the key that stands for it.
 #[inline]
-pub(crate) fn take<M: Referenced>(scope: &Scope, message: &mut M) -> Result<Option<Reference>, Refused> {
-    let fields = message.fields().filter(|(.., text)| !text.is_empty());
+pub(crate) fn take<M: Referenced>(scope: &KeyScope, message: &mut M) -> Result<Option<Reference>, Refused> {
+    let fields = message.fields().filter(|fields| !fields.text.is_empty());
     fields.map(|fields| replace(scope, M::METHOD, fields)).transpose()
 }
 
-fn replace(scope: &Scope, method: usize, fields: Fields<'_>) -> Result<Reference, Refused> {
-    let (event_id, hold_id, key, text) = fields;
+fn replace(scope: &KeyScope, method: usize, fields: Fields<'_>) -> Result<Reference, Refused> {
+    let Fields { event_id, hold_id, key, text } = fields;
     if !key.is_empty() {
         return Err(invalid("cannot be combined with idempotency_key: leave one of the two empty"));
     }

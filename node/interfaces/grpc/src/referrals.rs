@@ -50,7 +50,7 @@ pub(crate) async fn attach(
     if let Some(hold) = hold
         && let Some(code) = found.cloned().filter(|it| Some(it) != current.as_ref())
     {
-        call.send(vec![(event.0, Service::AttachReferral { hold, code })]).await?;
+        call.send(vec![(event, Service::AttachReferral { hold, code })]).await?;
     }
     Ok(pb::AttachReferralResponse { code: found.cloned().unwrap_or_default() })
 }

@@ -12,7 +12,7 @@ use tonic::service::Routes;
 use tower::Service as _;
 
 use crate::account::Accounts;
-use crate::after_sale::AfterSale;
+use crate::after_sale::{AfterSale, other_date, quotes};
 use crate::basket::Baskets;
 use crate::catalogue::Catalogue;
 use crate::handlers::{Handlers, ResponseFuture, streaming, unary};
@@ -26,8 +26,8 @@ use crate::tickets::Tickets;
 use crate::waiting_room::Admission;
 use crate::webhooks::Webhooks;
 use crate::{
-    Port, consents, corrections, direct, feature_flags, members, order_list, privacy, profile, referrals,
-    revoked_tokens, shops, sign_in, visits,
+    Port, answers, consents, corrections, direct, feature_flags, members, order_list, privacy, probe, profile,
+    referrals, revoked_tokens, shops, sign_in, visits,
 };
 
 /// Adds the methods of each service that is `Some`, and the functions that need only the port. It fails to compile unless
@@ -41,8 +41,8 @@ macro_rules! add_handlers {
     ) => {
         $(if let Some(service) = $service {
             let service = Arc::new(service);
-            $($handlers.add(&service, |it, request| Box::pin(it.$unary(request)), unary);)+
-            $($handlers.add(&service, |it, request| Box::pin(it.$stream(request)), streaming);)?
+            $($handlers.add(&service, |service, request| Box::pin(service.$unary(request)), unary);)+
+            $($handlers.add(&service, |service, request| Box::pin(service.$stream(request)), streaming);)?
         })+
         let port = Arc::new($port.clone());
         $($handlers.add(&port, |it, request| Box::pin($function(it, request)), unary);)+
@@ -62,20 +62,20 @@ fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) 
             join join_many join_batch status status_many leave claim proof get_room join_waitlist list_pass_keys,
             streams watch_place;
         Some(AfterSale::new(port.clone())) =>
-            quote_return get_terms quote_deal quote_date_exchange exchange_date quote_resale list_offers get_case
+            quote_return get_terms quote_resale list_offers get_case
             get_group join_group return_tickets make_deal give_ticket offer_gift accept_gift recall_gift give_back_gift
-            change_waitlist_place get_waitlist_place offer_ticket describe_ticket describe_order set_answers
+            change_waitlist_place get_waitlist_place offer_ticket describe_ticket describe_order
             ask_reminder get_order_details;
         Some(Baskets::new(port.clone())) =>
             start_basket_payment get_basket;
         Some(Catalogue::new(port.clone())) =>
-            get_offer get_upload list_events search_events get_event get_seat_map;
+            get_offer list_events search_events get_event get_seat_map;
         Some(Payments::new(port.clone())) =>
             start_payment abandon_payment finish_test_payment get_payment;
-        Some(Prices(port.clone())) =>
+        Some(Prices { port: port.clone() }) =>
             get_price_list quote_tickets;
         Some(sales.clone()) =>
-            place_hold find_orders probe_sales change_hold hold_add_ons extend_hold release_hold release_seats
+            place_hold find_orders change_hold hold_add_ons extend_hold release_hold release_seats
             confirm_hold cancel_order get_hold get_order, streams watch_orders;
         Some(Seasons::new(port.clone())) =>
             hold_season release_season confirm_season start_season_payment cancel_season get_renewal get_season;
@@ -83,15 +83,16 @@ fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) 
             get_inventory get_seats, streams watch_seats;
         Some(Tickets::new(port.clone())) =>
             get_tickets buy_tickets get_google_pass get_apple_pass reissue_ticket;
-        partners.cloned().map(Accounts) =>
+        partners.cloned().map(|partners| Accounts { partners }) =>
             read_feed get_statement, streams watch_feed;
         partners.cloned().map(Webhooks) =>
             create_webhook list_webhooks update_webhook delete_webhook rotate_webhook_secret test_webhook
             redeliver_webhook;
     } functions of port {
-        consents::confirm, consents::list, consents::withdraw,
+        answers::set, consents::confirm, consents::list, consents::withdraw,
         corrections::correct, corrections::disown, corrections::get, corrections::get_invoices,
         members::check, order_list::list, privacy::erase, privacy::export, referrals::attach, revoked_tokens::revoke,
+        other_date::exchange, other_date::quote, probe::run, profile::upload, quotes::deal_or_gift_card,
         shops::announce, visits::report,
     } synchronous {
         feature_flags::get, privacy::erasure, profile::get, revoked_tokens::list, sign_in::send_link,

@@ -24,8 +24,8 @@ use onsale_proto::channel::v1::{
     CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse, ConfirmHoldRequest,
     ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, FindOrdersRequest, FindOrdersResponse, GetHoldRequest,
     GetHoldResponse, GetOrderRequest, GetOrderResponse, HoldAddOnsRequest, HoldAddOnsResponse, NamedSeats,
-    PlaceHoldRequest, PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse, ReleaseHoldRequest,
-    ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
+    PlaceHoldRequest, PlaceHoldResponse, Price, ReleaseHoldRequest, ReleaseHoldResponse, ReleaseSeatsRequest,
+    ReleaseSeatsResponse, WatchOrdersRequest,
 };
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -34,7 +34,7 @@ use crate::call::{Call, RequestHead};
 use crate::orders::{self, order_message};
 use crate::reads::{self, Consistency, Location};
 use crate::references::Referenced;
-use crate::{CallCategory, Partners, Port, deadline, output, peer, references, seat_labels, status, unary};
+use crate::{CallCategory, Partners, Port, output, peer, references, seat_labels, status, unary};
 
 /// A partner's request that the sale has executed successfully.
 pub(crate) struct Executed<M> {
@@ -73,29 +73,27 @@ impl Sales {
     }
 
     fn names_in(&self, layout: &bytes::Bytes, seats: &SeatRuns) -> Result<Vec<NamedSeats>, Status> {
-        let names = self.names.of_shared(layout, seats);
-        names.map_err(|error| status::internal(&format!("cannot read the event's seat map: {error}")))
+        self.names.of_shared(layout, seats).map_err(status::unreadable_seat_map)
     }
 
     /// Returns the price of a hold that was just placed. The hold stays valid even if its price cannot be read.
     async fn price(
         &self,
         reader: ReaderIdentity,
-        event_id: u64,
+        event_id: SaleId,
         hold_id: &bytes::Bytes,
         places: SeatRuns,
         deadline: Instant,
     ) -> Option<Price> {
-        let sale = SaleId(event_id);
         let id = HoldId(parse_id("hold_id", hold_id).ok()?);
-        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await {
+        match reads::find_replica(&self.port, reader, event_id, Consistency::Leader, deadline).await {
             Ok(Location::Local(replica)) => {
                 let priced = replica.read(move |sale| sale.reported_price(id, reader.partner, &places));
                 let priced = reads::await_local(deadline, priced).await.ok()??;
                 Some(price_message(&priced, reader.channel))
             }
             Ok(Location::Remote(channel)) => {
-                let request = GetHoldRequest { event_id, hold_id: hold_id.clone(), name_seats: false };
+                let request = GetHoldRequest { event_id: event_id.0, hold_id: hold_id.clone(), name_seats: false };
                 let response = peer::forward(channel, request, reader, deadline).await.ok()?;
                 // If the hold's seats have changed since, its price no longer belongs to this response.
                 response.price.filter(|_| response.seats == output::runs(&places))
@@ -124,7 +122,7 @@ impl Sales {
     fn prepare(&self, request: &dyn RequestHead, message: &dyn ToRecord) -> Result<Submission<'_>, Status> {
         let partners = self.port.partners()?;
         let caller = partners.admit(request)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(request)?;
         let mut record = Vec::with_capacity(128);
         let keys = partners.pass_keys.as_ref();
         input::encode(message, CallerIdentity::of(&caller), keys, &mut record).map_err(status::invalid_input)?;
@@ -137,7 +135,7 @@ impl Sales {
             return Err(status::upgrade_unfinished(min_level));
         }
         let record = input::with_voucher_keys(message, &record).unwrap_or(record);
-        let sale = SaleId(message.event_id());
+        let sale = message.event_id();
         partners.check_visible(&caller, sale)?;
         let (reader, span) = (ReaderIdentity::of(&caller), crate::call_span(request));
         Ok(Submission { partners, sale, record, reader, deadline, span })
@@ -196,7 +194,7 @@ impl Sales {
         let price = if asks_for_price {
             let places = done.seats.clone();
             // Boxed, so that holds without a price do not carry its large future.
-            Box::pin(self.price(reader, message.event_id, &hold_id, places, deadline)).await
+            Box::pin(self.price(reader, SaleId(message.event_id), &hold_id, places, deadline)).await
         } else {
             None
         };
@@ -213,12 +211,6 @@ impl Sales {
 
     pub async fn find_orders(&self, request: Request<FindOrdersRequest>) -> Result<FindOrdersResponse, Status> {
         search::run(&self.port, self, &request).await
-    }
-
-    pub async fn probe_sales(&self, request: Request<ProbeSalesRequest>) -> Result<ProbeSalesResponse, Status> {
-        let key = parse_id("idempotency_key", &request.get_ref().idempotency_key)?;
-        crate::probe::run(&self.port, &request, key).await?;
-        Ok(ProbeSalesResponse {})
     }
 
     pub async fn change_hold(&self, mut request: Request<ChangeHoldRequest>) -> Result<ChangeHoldResponse, Status> {
@@ -304,8 +296,7 @@ impl Sales {
         let id = HoldId(parse_id("hold_id", &message.hold_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
-        let replica = match location.await? {
+        let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
@@ -343,8 +334,7 @@ impl Sales {
         let id = OrderId(parse_id("order_id", &message.order_id)?);
         let name_seats = message.name_seats;
         let sale = SaleId(message.event_id);
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
-        let replica = match location.await? {
+        let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };

@@ -26,7 +26,7 @@ use tonic::{Request, Status};
 use crate::call::{Call, RequestHead};
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Executed, Sales, id_or_key, parse_id};
-use crate::{CallCategory, Port, deadline, output, peer, references, seat_labels, status};
+use crate::{CallCategory, Port, output, peer, references, status};
 
 /// The pause between polls of a round. It doubles each time.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
@@ -45,7 +45,7 @@ impl Seasons {
     }
 
     /// Checks that the caller may sell all these events, before any of them is changed. Returns the call's deadline.
-    fn admit(&self, request: &dyn RequestHead, first: u64, others: &[u64]) -> Result<Instant, Status> {
+    fn admit(&self, request: &dyn RequestHead, first: SaleId, others: &[u64]) -> Result<Instant, Status> {
         let partners = self.port.partners()?;
         let scope = partners.caller(request)?.organiser_scope();
         let mut violations = Violations::default();
@@ -53,25 +53,25 @@ impl Seasons {
         for event in violations.finish(events).map_err(status::bad_request)? {
             let entry = partners.router.event(event);
             if !entry.is_some_and(|entry| scope.can_access(&entry.organiser)) {
-                return Err(view::with_event_id(event.0, status::unknown_event()));
+                return Err(view::with_event_id(event, status::unknown_event()));
             }
         }
-        deadline::for_call(request.metadata(), partners.config.timeout)
+        partners.deadline(request)
     }
 
     /// Reads the season ticket from the first event's leader, after a proof of leadership.
     async fn read(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         order_id: &Bytes,
         reader: ReaderIdentity,
         deadline: Instant,
     ) -> Result<pb::GetSeasonResponse, Status> {
         let order = OrderId(parse_id("order_id", order_id)?);
-        let sale = SaleId(event_id);
-        match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
+        match reads::find_replica(&self.port, reader, event_id, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
-                let message = pb::GetSeasonRequest { event_id, order_id: order_id.clone(), with_orders: false };
+                let message =
+                    pb::GetSeasonRequest { event_id: event_id.0, order_id: order_id.clone(), with_orders: false };
                 peer::forward(channel, message, reader, deadline).await
             }
             Location::Local(replica) => {
@@ -89,7 +89,7 @@ impl Seasons {
     async fn await_outcome<M>(
         &self,
         start: &Executed<M>,
-        first: u64,
+        first: SaleId,
         order_id: &Bytes,
         verdict: fn(&pb::GetSeasonResponse) -> Option<Result<(), Status>>,
     ) -> Result<(), Status> {
@@ -113,34 +113,17 @@ impl Seasons {
 
 /// The rpcs of `SeasonService`.
 impl Seasons {
-    pub async fn hold_season(
-        &self,
-        mut request: Request<pb::HoldSeasonRequest>,
-    ) -> Result<pb::HoldSeasonResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let labels = seat_labels::accept(&self.port, &mut request).await?;
-        self.hold(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))
-    }
-
-    pub async fn release_season(
-        &self,
-        mut request: Request<pb::ReleaseSeasonRequest>,
-    ) -> Result<pb::ReleaseSeasonResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        self.release(request).await?;
-        Ok(pb::ReleaseSeasonResponse {})
-    }
-
     pub async fn confirm_season(
         &self,
         mut request: Request<pb::ConfirmSeasonRequest>,
     ) -> Result<pb::ConfirmSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
-        let first = request.get_ref().event_id;
+        let first = SaleId(request.get_ref().event_id);
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
         let message = request.get_ref();
-        let (call, events) = (Call::new(&request), [&[first], &message.other_event_ids[..]].concat());
-        // If an event does not answer, the purchase decides what becomes of it.
+        let call = Call::new(&request);
+        let events = events::list(first, &message.other_event_ids);
+        // The check is skipped if an event does not answer in time.
         let check = tokio::time::timeout(LABELS_TIMEOUT, self.check_same_labels(&call, &events, &message.hold_id));
         check.await.unwrap_or(Ok(()))?;
         let checkout = Checkout::read(message, "", message.contact.as_ref(), &message.holders);
@@ -148,8 +131,7 @@ impl Seasons {
             let call = Call::new(&request).checking(message.contact.as_ref(), "");
             self.store_checkout(&call, first, &message.other_event_ids, &checkout).await?;
         }
-        let start = self.sales.execute(request).await;
-        let start = start.map_err(|error| view::with_event_id(first, error))?;
+        let start = self.sales.execute(request).await.map_err(|error| view::with_event_id(first, error))?;
         let message = &start.message;
         let order_id = id_or_key(message.order_id.clone(), message.idempotency_key.clone());
         self.await_outcome(&start, first, &order_id, |season| match season.state() {
@@ -161,23 +143,13 @@ impl Seasons {
         Ok(pb::ConfirmSeasonResponse { order_id, seats: output::runs(&start.done.seats) })
     }
 
-    pub async fn start_season_payment(
-        &self,
-        mut request: Request<pb::StartSeasonPaymentRequest>,
-    ) -> Result<pb::StartSeasonPaymentResponse, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let payment = Some(self.start_payment(request).await?);
-        Ok(pb::StartSeasonPaymentResponse { payment })
-    }
-
     pub async fn cancel_season(
         &self,
         mut request: Request<pb::CancelSeasonRequest>,
     ) -> Result<pb::CancelSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
-        let first = request.get_ref().event_id;
-        let start = self.sales.execute(request).await;
-        let start = start.map_err(|error| view::with_event_id(first, error))?;
+        let first = SaleId(request.get_ref().event_id);
+        let start = self.sales.execute(request).await.map_err(|error| view::with_event_id(first, error))?;
         let order_id = &start.message.order_id;
         self.await_outcome(&start, first, order_id, |season| match season.state() {
             SeasonState::Cancelled => Some(Ok(())),
@@ -194,7 +166,7 @@ impl Seasons {
         let caller = partners.admit(&request)?;
         partners.check_visible(&caller, event)?;
         let code = parse_id("renewal_code", &message.renewal_code)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let read = onsale_engine::exchanges::read(&*partners.router, event, GetRenewal { code });
         let (offer, until_ms) = (tokio::time::timeout_at(deadline, read).await)
             .unwrap_or(Err(FailureReason::DeadlinePassed))
@@ -205,15 +177,13 @@ impl Seasons {
             seat: place.seat,
             ticket_type,
         });
-        let places = places.collect();
-        Ok(pb::GetRenewalResponse { places, until_ms })
+        Ok(pb::GetRenewalResponse { places: places.collect(), until_ms })
     }
 
     pub async fn get_season(&self, request: Request<pb::GetSeasonRequest>) -> Result<pb::GetSeasonResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let (call, message) = (Call::new(&request), request.into_inner());
-        let read = self.read(message.event_id, &message.order_id, reader, deadline);
-        let mut season = read.await?;
+        let mut season = self.read(SaleId(message.event_id), &message.order_id, reader, deadline).await?;
         // Each event has its order only once the purchase has settled successfully.
         if message.with_orders && season.settled && season.state() != SeasonState::Refused {
             let orders = season.parts.iter_mut().map(async |part| {
@@ -223,7 +193,7 @@ impl Seasons {
                     name_seats: true,
                 });
                 let order = self.sales.get_order(request).boxed().await;
-                part.order = Some(order.map_err(|error| view::with_event_id(part.event_id, error))?);
+                part.order = Some(order.map_err(|error| view::with_event_id(SaleId(part.event_id), error))?);
                 Ok::<(), Status>(())
             });
             let orders = try_join_all(orders.collect::<Vec<_>>());

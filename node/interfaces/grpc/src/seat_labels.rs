@@ -1,4 +1,5 @@
-//! Replaces the seat labels of a request with indices, and labels the seats of its response.
+//! Replaces the seat labels of a request with indices, and labels the seats of its response. A *label* is a seat's
+//! name as buyers see it, whereas a sale knows only the indices of sections and seats.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -30,7 +31,7 @@ const DOWNLOADS_MAX: usize = 8;
 /// A request that can name seats by label.
 pub(crate) trait Labelled: Send + Sync {
     /// Returns the event, if the request or its response needs labels.
-    fn labelled_event(&self) -> Option<u64>;
+    fn labelled_event(&self) -> Option<SaleId>;
     fn resolve(&mut self, labels: &Labels) -> Result<(), Status>;
 }
 
@@ -93,11 +94,11 @@ pub(crate) fn add_label(labels: &Labels, message: &str, metadata: &mut HashMap<S
 pub(crate) async fn read(
     port: &Port,
     reader: ReaderIdentity,
-    event_id: u64,
+    event_id: SaleId,
     deadline: Instant,
 ) -> Result<Arc<Labels>, Status> {
     let cache = &port.partners()?.labels;
-    let channel = match reads::find_replica(port, reader, SaleId(event_id), Consistency::Leader, deadline).await? {
+    let channel = match reads::find_replica(port, reader, event_id, Consistency::Leader, deadline).await? {
         Location::Remote(channel) => channel,
         Location::Local(replica) => {
             let layout = reads::layout(&replica, deadline).await?;
@@ -106,6 +107,7 @@ pub(crate) async fn read(
         }
     };
     reads::await_peer(deadline, async {
+        // Only a full download needs a permit. Another call may fill the cache while this one waits for it.
         let (mut known, mut _permit) = (cache.get(event_id).await, None);
         if known.is_none() {
             let permit = cache.downloads.acquire().await;
@@ -113,7 +115,7 @@ pub(crate) async fn read(
             _permit = known.is_none().then_some(permit);
         }
         let if_none_match = known.as_ref().map(|it| it.etag.clone()).unwrap_or_default();
-        let message = pb::GetSeatMapRequest { event_id, if_none_match, ..Default::default() };
+        let message = pb::GetSeatMapRequest { event_id: event_id.0, if_none_match, ..Default::default() };
         let response = peer::call(channel, peer_request(message, reader, Some(deadline))).await?;
         match known {
             Some(known) if known.etag == response.etag => Ok(known.labels),
@@ -131,7 +133,7 @@ pub(crate) struct LabelCache {
 
 #[derive(Clone)]
 struct Cached {
-    event_id: u64,
+    event_id: SaleId,
     etag: String,
     labels: Arc<Labels>,
 }
@@ -143,7 +145,7 @@ impl Default for LabelCache {
 }
 
 impl LabelCache {
-    async fn get(&self, event_id: u64) -> Option<Cached> {
+    async fn get(&self, event_id: SaleId) -> Option<Cached> {
         let events = self.events.lock().await;
         events.iter().rfind(|it| it.event_id == event_id).cloned()
     }
@@ -151,7 +153,7 @@ impl LabelCache {
     /// Builds the index under the lock, so that concurrent calls build it once.
     async fn get_or_insert(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         etag: String,
         seat_map: impl FnOnce() -> Option<Bytes>,
     ) -> Result<Arc<Labels>, Status> {
@@ -178,11 +180,12 @@ impl LabelCache {
     }
 }
 
+/// Implements `Labelled` for requests with `lines`. The optional flag asks for labels in the response.
 macro_rules! labelled_lines {
     ($( $message:ident $( $flag:ident )? ),+) => {$(
         impl Labelled for pb::$message {
-            fn labelled_event(&self) -> Option<u64> {
-                ($( self.$flag || )? self.lines.iter().any(|it| !typed_labels(it).is_empty())).then_some(self.event_id)
+            fn labelled_event(&self) -> Option<SaleId> {
+                ($( self.$flag || )? self.lines.iter().any(|it| !line_labels(it).is_empty())).then_some(SaleId(self.event_id))
             }
 
             fn resolve(&mut self, labels: &Labels) -> Result<(), Status> {
@@ -195,7 +198,7 @@ macro_rules! labelled_lines {
 labelled_lines!(PlaceHoldRequest name_seats, ChangeHoldRequest name_seats, HoldAddOnsRequest);
 
 impl Labelled for pb::HoldSeasonRequest {
-    fn labelled_event(&self) -> Option<u64> {
+    fn labelled_event(&self) -> Option<SaleId> {
         self.hold.as_ref()?.labelled_event()
     }
 
@@ -205,8 +208,8 @@ impl Labelled for pb::HoldSeasonRequest {
 }
 
 impl Labelled for pb::ReleaseSeatsRequest {
-    fn labelled_event(&self) -> Option<u64> {
-        (!self.labels.is_empty()).then_some(self.event_id)
+    fn labelled_event(&self) -> Option<SaleId> {
+        (!self.labels.is_empty()).then_some(SaleId(self.event_id))
     }
 
     fn resolve(&mut self, labels: &Labels) -> Result<(), Status> {
@@ -222,7 +225,7 @@ impl Labelled for pb::ReleaseSeatsRequest {
 }
 
 /// Ignores a line that also has indices, which is refused later.
-fn typed_labels(line: &pb::HoldLine) -> &[String] {
+fn line_labels(line: &pb::HoldLine) -> &[String] {
     match &line.line {
         Some(Line::Seats(chosen)) if chosen.seats.is_empty() => &chosen.labels,
         _ => &[],
@@ -230,10 +233,10 @@ fn typed_labels(line: &pb::HoldLine) -> &[String] {
 }
 
 fn resolve_lines(lines: &mut [pb::HoldLine], labels: &Labels) -> Result<(), Status> {
-    check_count("lines", lines.iter().map(|it| typed_labels(it).len()).sum())?;
-    for (at, line) in lines.iter_mut().enumerate() {
-        let field = format!("lines[{at}].seats.labels");
-        let places = find_all(&field, typed_labels(line), labels)?;
+    check_count("lines", lines.iter().map(|it| line_labels(it).len()).sum())?;
+    for (index, line) in lines.iter_mut().enumerate() {
+        let field = format!("lines[{index}].seats.labels");
+        let places = find_all(&field, line_labels(line), labels)?;
         let Some(&(section, _)) = places.first() else {
             continue;
         };

@@ -14,8 +14,8 @@ use onsale_core::ids::{Revision, SaleId};
 use onsale_engine::routing::peer::peer_request;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_proto::channel::v1::{
-    GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse, SeatsChange, SectionSeats,
-    WatchSeatsRequest, WatchSeatsResponse,
+    self as pb, GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse, SeatsChange,
+    SectionSeats, WatchSeatsRequest, WatchSeatsResponse,
 };
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -32,26 +32,26 @@ const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(20);
 
 #[derive(Clone)]
-pub struct Seats(Port, onsale_engine::seat_names::SeatNames);
+pub struct Seats {
+    port: Port,
+    names: onsale_engine::seat_names::SeatNames,
+}
 
 impl Seats {
     pub(crate) fn new(port: Port) -> Seats {
-        Seats(port, Default::default())
+        Seats { port, names: Default::default() }
     }
-}
 
-/// The rpcs of `SeatsService`.
-impl Seats {
     pub async fn get_inventory(&self, request: Request<GetInventoryRequest>) -> Result<GetInventoryResponse, Status> {
-        crate::inventory::get(&self.0, &self.1, request).await
+        crate::inventory::get(&self.port, &self.names, request).await
     }
 
     pub async fn get_seats(&self, request: Request<GetSeatsRequest>) -> Result<GetSeatsResponse, Status> {
-        let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
+        let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let consistency = if message.linearizable { Consistency::Leader } else { Consistency::Any };
         let sale = SaleId(message.event_id);
-        match reads::find_offer(&self.0, reader, sale, consistency, deadline).await? {
+        match reads::find_offer(&self.port, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
                 let seats = replica.seats(message.linearizable);
                 let view = reads::await_local(deadline, seats).await?;
@@ -65,15 +65,14 @@ impl Seats {
         &self,
         request: Request<WatchSeatsRequest>,
     ) -> Result<BoxStream<'static, Result<WatchSeatsResponse, Status>>, Status> {
-        let reader = self.0.admit_reader(CallCategory::Reporting, &request)?;
-        let event_id = request.get_ref().event_id;
-        let end = stream_end(&self.0, Method::WATCH_SEATS, &request, event_id)?;
-        let deadline = deadline::for_call(request.metadata(), self.0.timeout())?;
+        let reader = self.port.admit_reader(CallCategory::Reporting, &request)?;
+        let sale = SaleId(request.get_ref().event_id);
+        let end = stream_end(&self.port, Method::WATCH_SEATS, &request, sale)?;
+        let deadline = deadline::for_call(request.metadata(), self.port.timeout())?;
         let message = request.into_inner();
-        let sale = SaleId(event_id);
-        let changes = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let changes = match reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => {
-                let stale = staleness::watch(&self.0, &replica)?;
+                let stale = staleness::watch(&self.port, &replica)?;
                 let from = Revision(message.from_revision);
                 let caught_up_by = deadline.min(Instant::now() + CATCH_UP_MAX);
                 let feed = loop {
@@ -94,14 +93,19 @@ impl Seats {
                 response.into_inner().map_err(reads::peer_error).boxed()
             }
         };
-        let stream = until_ended(changes, end);
-        let Port::Partners(partners) = &self.0 else {
-            return Ok(stream);
-        };
-        let mut meter = CallMeter::begin(&partners.metrics, Method::WATCH_SEATS);
-        let stream = stream.inspect_err(move |status| meter.set_code(status.code()));
-        Ok(stream.boxed())
+        Ok(metered(&self.port, Method::WATCH_SEATS, until_ended(changes, end)))
     }
+}
+
+/// Counts a stream in the metrics when it ends. A forwarded one is counted by the node that has forwarded it.
+pub(crate) fn metered<T: Send + 'static>(
+    port: &Port,
+    method: Method,
+    stream: BoxStream<'static, Result<T, Status>>,
+) -> BoxStream<'static, Result<T, Status>> {
+    let Port::Partners(partners) = port else { return stream };
+    let mut meter = CallMeter::begin(&partners.metrics, method);
+    stream.inspect_err(move |status| meter.set_code(status.code())).boxed()
 }
 
 /// Forwards `changes` until it fails or ends, or until `end` resolves. The last item is always an error.
@@ -167,12 +171,12 @@ fn seats_change(change: &WatchedChange) -> Option<SeatsChange> {
     })
 }
 
-fn state(state: SeatState) -> onsale_proto::channel::v1::SeatState {
+fn state(state: SeatState) -> pb::SeatState {
     match state {
-        SeatState::Free => onsale_proto::channel::v1::SeatState::Free,
-        SeatState::Held => onsale_proto::channel::v1::SeatState::Held,
-        SeatState::Sold => onsale_proto::channel::v1::SeatState::Sold,
-        SeatState::Blocked => onsale_proto::channel::v1::SeatState::Blocked,
+        SeatState::Free => pb::SeatState::Free,
+        SeatState::Held => pb::SeatState::Held,
+        SeatState::Sold => pb::SeatState::Sold,
+        SeatState::Blocked => pb::SeatState::Blocked,
     }
 }
 

@@ -25,7 +25,6 @@ use tower::util::BoxCloneSyncService;
 
 use crate::codec::DEFAULT_BYTES_MAX;
 use crate::connect::Connect;
-use crate::error_details::ErrorDetailsLayer;
 use crate::guard::Guard;
 use crate::lazy::Lazy;
 use crate::meter::Meter;
@@ -35,7 +34,7 @@ use crate::session::Sessions;
 use crate::slow_calls::SlowCalls;
 use crate::vault::VaultReads;
 use crate::waiting_room::{Admission, Rooms};
-use crate::{Partners, Port, json, listener};
+use crate::{Partners, Port, error_details, json, listener};
 
 /// The largest message for health and reflection, which need no API key.
 const KEYLESS_BYTES_MAX: usize = 4 << 10;
@@ -70,6 +69,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let (health, health_service) = tonic_health::server::health_reporter();
     // This precedes the first connection, so that health checks never report a service as unknown.
     set_health(&health, ServingStatus::NotServing).await;
+    // `others` collects the services that keep tonic's generated servers.
     let mut others = RoutesBuilder::default();
     others.add_service(health_service.max_decoding_message_size(KEYLESS_BYTES_MAX));
     others.add_service(Lazy::new(|| {
@@ -87,20 +87,21 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
     let services = Services::new(port, admission.clone(), bytes_max);
     let sessions = SessionServiceServer::new(Sessions { partners: partners.clone(), admission });
     let others = others.routes().add_service(sessions.max_decoding_message_size(bytes_max));
+    // Connect and multiplexed calls pass through the same layers as plain gRPC calls.
     let connect_routes = tower::service_fn({
         let (services, mut others) = (Arc::clone(&services), others.clone().prepare());
         move |request: hyper::Request<Body>| services.serve_partner(request, &mut others)
     });
     let layers = ServiceBuilder::new()
-        .layer(Meter::new(
-            partners.metrics.clone(),
-            partners.tracer.clone(),
-            partners.auth.clone(),
-            SlowCalls::new(config.slow_call),
-        ))
+        .layer(Meter {
+            metrics: partners.metrics.clone(),
+            tracer: partners.tracer.clone(),
+            auth: partners.auth.clone(),
+            slow_calls: Arc::new(SlowCalls::new(config.slow_call)),
+        })
         .layer(DateLayer::new(partners.clock.clone()))
         .layer(Guard { auth: partners.auth.clone(), shedder: partners.shedder(), router: Arc::clone(&partners.router) })
-        .layer(ErrorDetailsLayer { bytes_max });
+        .map_response(move |response: hyper::Response<Body>| error_details::add(response, bytes_max));
     let connect = Connect {
         services: BoxCloneSyncService::new(layers.service(connect_routes)),
         bytes_max,

@@ -45,7 +45,7 @@ use self::split::{SaleBatch, Splitter};
 use crate::meter::CallMeter;
 use crate::metrics::{CallEncoding, Method};
 use crate::payment_page::Page;
-use crate::references::Scope;
+use crate::references::KeyScope;
 use crate::seat_labels::Labelled as _;
 use crate::stream_end::partner_stream_end;
 use crate::waiting_room::{Admission, CaptchaCheck, CaptchaError, Refusal, VISITORS_MAX};
@@ -68,10 +68,10 @@ impl SessionService for Sessions {
         let ending = partner_stream_end(&partners, Method::SESSION, caller.clone(), None, timeout);
         let identity = CallerIdentity::of(&caller);
         let header = |name| request.metadata().get(name)?.to_str().ok();
-        let trace_parent = partners.tracer.asked(header(TRACE_HEADER), || header(STATE_HEADER));
+        let trace_parent = partners.tracer.stream_context(header(TRACE_HEADER), || header(STATE_HEADER));
         let mut splitter = Splitter::new(identity, Arc::clone(&partners.pass_keys));
-        let screen = partners.clone();
-        splitter.slow_joins(move |sale| screen.challenges_everybody(sale, identity.partner));
+        let screening = partners.clone();
+        splitter.slow_joins(move |sale| screening.challenges_everybody(sale, identity.partner));
         if caller.organiser_scope() != OrganiserScope::default() {
             let (partners, caller) = (partners.clone(), caller.clone());
             splitter.restrict(move |sale| partners.check_visible(&caller, sale).is_ok());
@@ -117,7 +117,7 @@ pub struct Session {
     requests: Streaming<SessionRequest>,
     parked: Option<own_ids::Parked>,
     /// `None` until a call has a reference.
-    scope: Option<Result<Scope, Status>>,
+    scope: Option<Result<KeyScope, Status>>,
     is_reading: bool,
     /// The caller wants all rejections as nested results, with the details of a unary call.
     explains_rejections: bool,
@@ -222,11 +222,10 @@ impl Session {
     }
 
     fn handle_packed(&mut self, packed: &[u8]) -> Result<(), Status> {
-        let busy_ms = self.partners.config.busy_retry_ms;
         // Calls held back from earlier messages are not yet registered in `replies`, but will need room there too.
         let held_back = self.splitter.collected();
         let mut capacity = self.replies.capacity().saturating_sub(held_back);
-        let mut wait_ms = busy_ms;
+        let mut wait_ms = self.partners.config.busy_retry_ms;
         if self.partners.call_limit.is_on() {
             let calls = split::count(packed);
             if let Err(limit) = self.partners.call_limit.check(self.identity.partner, calls) {
@@ -260,15 +259,14 @@ impl Session {
     fn handle_nested(&mut self, calls: Vec<SessionCall>) {
         let mut capacity = self.replies.capacity();
         let mut wait_ms = self.partners.config.busy_retry_ms;
-        let call_limit = &self.partners.call_limit;
-        if let Err(limit) = call_limit.check(self.identity.partner, calls.len()) {
+        if let Err(limit) = self.partners.call_limit.check(self.identity.partner, calls.len()) {
             capacity = 0;
             wait_ms = millis(limit.retry_after);
         }
         let mut additions = Additions::default();
         for SessionCall { call_id, mut call } in calls {
             if let Some(command) = call.as_ref().and_then(as_command)
-                && self.partners.check_visible(&self.caller, SaleId(command.event_id())).is_err()
+                && self.partners.check_visible(&self.caller, command.event_id()).is_err()
             {
                 self.splitter.refuse(call_id, FailureReason::UnknownEvent, 0);
                 continue;
@@ -296,6 +294,7 @@ impl Session {
                     continue;
                 }
             };
+            // A caller that sends a reference does not know the ID that it creates, so the answer includes it.
             let id = reference.as_ref().and(call.as_ref()).and_then(own_ids::created_id);
             if capacity > 0
                 && let Some(Call::PlaceHold(hold)) = &mut call
@@ -343,14 +342,14 @@ impl Session {
             // Encode the call as a command record, and collect it for its sale.
             self.scratch.clear();
             let keys = self.partners.pass_keys.as_ref();
-            match call.as_ref().and_then(as_command).map(|request| {
-                let sale = SaleId(request.event_id());
+            let encoded = call.as_ref().and_then(as_command).map(|request| {
                 input::encode(request, self.identity, keys, &mut self.scratch)?;
                 if let Some(reference) = &reference {
                     self.scratch = reference.attach(&self.scratch).map_err(InputError::Malformed)?;
                 }
-                Ok::<_, InputError>(sale)
-            }) {
+                Ok::<_, InputError>(request.event_id())
+            });
+            match encoded {
                 Some(Err(InputError::PassInvalid(fault))) => {
                     self.splitter.reject(call_id, Rejection::PassInvalid { fault });
                 }
@@ -473,10 +472,10 @@ impl Session {
 
     /// Sends the collected calls to their sales. Their answers have the same encoding.
     fn submit(&mut self, encoding: CallEncoding, additions: Option<Arc<Additions>>) {
-        let (deadline, nested) = (self.deadline(), encoding == CallEncoding::Nested);
+        let deadline = self.deadline();
         let mut calls = 0;
         for SaleBatch { sale, records, call_ids } in self.splitter.take_sales() {
-            let answers = (self.replies).register(call_ids.len(), nested, &additions, &self.span);
+            let answers = self.replies.register(call_ids.len(), encoding, &additions, &self.span);
             calls += call_ids.len();
             self.gateway.submit(sale, Calls { records, call_ids, deadline, answers, trace: None }, self.span.clone());
         }
@@ -499,8 +498,7 @@ impl Session {
             if self.unpaced_refusals == 0 {
                 return Poll::Ready(());
             }
-            let refusal_limit = &self.partners.refusal_limit;
-            match refusal_limit.check(self.identity.partner, self.unpaced_refusals) {
+            match self.partners.refusal_limit.check(self.identity.partner, self.unpaced_refusals) {
                 Ok(()) => self.unpaced_refusals = 0,
                 Err(limit) => self.pause = Some(Box::pin(sleep(limit.retry_after))),
             }

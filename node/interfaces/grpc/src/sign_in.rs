@@ -18,11 +18,8 @@ pub(crate) fn send_link(port: &Port, request: &Request<SendLinkRequest>) -> Resu
     let (caller, message) = (partners.admit(request)?, request.get_ref());
     // Without an event (ID 0), the email comes from the caller's organiser, or else the default one.
     let organiser = if message.event_id == 0 {
-        let cluster = partners.router.cluster();
-        let map = cluster.map(onsale_cluster::Cluster::map).unwrap_or_default();
-        let default = || profile::default_organiser(&map);
-        let organiser = caller.organiser.as_deref();
-        organiser.unwrap_or_else(default).to_owned()
+        let map = partners.router.cluster().map(onsale_cluster::Cluster::map).unwrap_or_default();
+        caller.organiser.as_deref().unwrap_or_else(|| profile::default_organiser(&map)).to_owned()
     } else {
         let event = partners.router.event(SaleId(message.event_id));
         let is_hidden = hides_draft(partners.router.as_ref(), SaleId(message.event_id), caller.partner);

@@ -82,6 +82,11 @@ pub(crate) fn deadline_passed() -> Status {
     failed(FailureReason::DeadlinePassed, 0)
 }
 
+/// Answers the retry of a payment that ended so long ago that the sale no longer stores it.
+pub(crate) fn payment_forgotten() -> Status {
+    refused(Rejection::UnknownPayment)
+}
+
 /// Reports that the requested hold has become this order.
 pub(crate) fn already_ordered(order: OrderId) -> Status {
     let order = uuid::Uuid::from_u128(order.0).to_string();
@@ -167,50 +172,43 @@ fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Stat
     let mut details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
     details.set_retry_info(Some(Duration::from_millis(retry_after_ms.into())));
     let mut status = Status::with_error_details(Code::ResourceExhausted, message, details);
-    let headers = status.metadata_mut();
-    headers.insert("grpc-retry-pushback-ms", retry_after_ms.into());
+    status.metadata_mut().insert("grpc-retry-pushback-ms", retry_after_ms.into());
     status
 }
 
-/// Reports that this node does not serve until old data is migrated. Clients retry it like an election.
+/// Reports that this node cannot serve the call. Clients retry it like an election, also on their other addresses.
+fn not_serving(message: &str, delay: Duration) -> Status {
+    status(Code::Unavailable, failure_name(FailureReason::NoLeader), message, Some(delay))
+}
+
+/// Reports that this node does not serve until old data is migrated.
 pub(crate) fn migrating(notice: &str) -> Status {
-    let reason = failure_name(FailureReason::NoLeader);
-    status(Code::Unavailable, reason, notice, Some(DELAY))
+    not_serving(notice, DELAY)
 }
 
-/// Reports that another cluster may have replaced this node's. The caller tries its other addresses.
+/// Reports that another cluster may have replaced this node's.
 pub(crate) fn stopped(stop: onsale_cluster::SalesStop) -> Status {
-    status(Code::Unavailable, failure_name(FailureReason::NoLeader), &stop.to_string(), Some(DELAY))
+    not_serving(&stop.to_string(), DELAY)
 }
 
-/// Reports that the cluster is recovering from a loss of data. Clients retry it like an election.
 pub(crate) fn recovering() -> Status {
-    let message = "sales are closed while the cluster recovers from a restore or a takeover. Try again shortly";
-    status(Code::Unavailable, failure_name(FailureReason::NoLeader), message, Some(DELAY))
+    not_serving("sales are closed while the cluster recovers from a restore or a takeover. Try again shortly", DELAY)
 }
 
 /// Reports that this node cannot keep a stream up to date.
 pub(crate) fn stale() -> Status {
-    status(
-        Code::Unavailable,
-        failure_name(FailureReason::NoLeader),
-        "this node has lost contact with the event's leader. Resume the stream on another node",
-        Some(ELECTION_WAIT),
-    )
+    not_serving("this node has lost contact with the event's leader. Resume the stream on another node", ELECTION_WAIT)
 }
 
-/// Reports that the command may or may not take effect.
 pub(crate) fn unknown_outcome() -> Status {
     status(
         Code::Unknown,
         "UNKNOWN_OUTCOME",
-        "the outcome is unknown, and the command may still take effect. Retry with the same \
-         idempotency key",
+        "the outcome is unknown, and the command may still take effect. Retry with the same idempotency key",
         Some(DELAY_MIN),
     )
 }
 
-/// Reports that the visitor must solve a challenge before joining.
 pub(crate) fn challenge_required(challenge: onsale_proto::channel::v1::SessionChallenge) -> Status {
     let hardness = (challenge.hardness > 0).then(|| challenge.hardness.to_string());
     let metadata: HashMap<String, String> = [
@@ -233,7 +231,6 @@ pub(crate) fn challenge_required(challenge: onsale_proto::channel::v1::SessionCh
     )
 }
 
-/// Refuses a wallet pass for a ticket that is listed for resale.
 pub(crate) fn ticket_on_offer() -> Status {
     let message = "the ticket is listed for resale and has no codes until the offer ends";
     status(Code::FailedPrecondition, "TICKET_ON_OFFER", message, None)
@@ -263,7 +260,7 @@ pub(crate) fn signer_failed() -> Status {
 pub(crate) fn unauthenticated(error: Refused) -> Status {
     let reason = match error {
         Refused::Missing => "API_KEY_MISSING",
-        Refused::Ended => "API_KEY_ENDED",
+        Refused::Expired => "API_KEY_ENDED",
         Refused::NotYet => "API_KEY_NOT_YET",
         Refused::Invalid
         | Refused::OtherAudience
@@ -273,18 +270,13 @@ pub(crate) fn unauthenticated(error: Refused) -> Status {
         | Refused::NoOrganiser
         | Refused::SellsNothing => "API_KEY_INVALID",
         // This node cannot tell yet whether the key is valid, so the caller should retry.
-        Refused::Unknown => {
-            let reason = failure_name(FailureReason::NoLeader);
-            let message = error.to_string();
-            return status(Code::Unavailable, reason, &message, Some(ELECTION_WAIT));
-        }
+        Refused::NotReady => return not_serving(&error.to_string(), ELECTION_WAIT),
     };
     status(Code::Unauthenticated, reason, &error.to_string(), None)
 }
 
 pub(crate) fn forbidden(message: &str) -> Status {
-    let reason = failure_name(FailureReason::Forbidden);
-    status(Code::PermissionDenied, reason, message, None)
+    status(Code::PermissionDenied, failure_name(FailureReason::Forbidden), message, None)
 }
 
 pub fn over_limit(limit: OverLimit) -> Status {
@@ -349,8 +341,7 @@ pub(crate) fn compacted() -> Status {
     status(
         Code::OutOfRange,
         "COMPACTED",
-        "changes after that revision are no longer available. Fetch a new snapshot and \
-         watch from its revision",
+        "changes after that revision are no longer available. Fetch a new snapshot and watch from its revision",
         None,
     )
 }
@@ -405,15 +396,16 @@ pub(crate) fn internal_error(error: impl ToString) -> Status {
     internal(&error.to_string())
 }
 
-/// Reports that no reachable node has an intact copy of a picture.
+pub(crate) fn unreadable_seat_map(error: impl std::fmt::Display) -> Status {
+    internal(&format!("cannot read the event's seat map: {error}"))
+}
+
 pub(crate) fn missing_upload() -> Status {
-    let message = "no reachable node has an intact copy of this picture. Try again later";
-    status(Code::Internal, "INTERNAL", message, None)
+    internal("no reachable node has an intact copy of this picture. Try again later")
 }
 
 pub(crate) fn unknown_upload() -> Status {
-    let message = "the event's organiser has no upload with this ID";
-    status(Code::NotFound, "UNKNOWN_UPLOAD", message, None)
+    status(Code::NotFound, "UNKNOWN_UPLOAD", "the event's organiser has no upload with this ID", None)
 }
 
 pub(crate) fn shutting_down() -> Status {

@@ -18,7 +18,7 @@ pub(crate) fn partner_stream_end(
     partners: &Partners,
     method: Method,
     caller: Caller,
-    event_id: Option<u64>,
+    event_id: Option<SaleId>,
     timeout: Option<Duration>,
 ) -> impl Future<Output = Status> + Send + use<> {
     let mut shutdown = partners.shutdown.clone();
@@ -29,7 +29,7 @@ pub(crate) fn partner_stream_end(
     // A transfer of the event matters only to a caller that is restricted to one organiser.
     let event_id = event_id.filter(|_| caller.organiser.is_some());
     async move {
-        let check_owner = || match event_id.and_then(|id| router.event(SaleId(id))) {
+        let check_owner = || match event_id.and_then(|id| router.event(id)) {
             Some(event) if !caller.organiser_scope().can_access(&event.organiser) => Err(FailureReason::UnknownEvent),
             // The caller still has access. `Duration::MAX` means: check again after the next change, not on a timer.
             _ => Ok(Duration::MAX),
@@ -50,7 +50,7 @@ pub(crate) fn stream_end(
     port: &Port,
     method: Method,
     request: &dyn RequestHead,
-    event_id: u64,
+    event_id: SaleId,
 ) -> Result<BoxFuture<'static, Status>, Status> {
     let timeout = deadline::timeout(request.metadata())?;
     let Port::Partners(partners) = port else {

@@ -32,7 +32,7 @@ use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
 use crate::{CallCategory, Port, peer, status, unary};
 
-/// For so few signatures, waking another thread costs about as much as it would take over.
+/// Up to this many tickets are signed on the calling thread, because waking another would cost about as much.
 const SIGNED_IN_PLACE_MAX: usize = 6;
 
 /// An order's tickets, copied out of the sale so that their codes can be computed on another thread.
@@ -144,19 +144,25 @@ impl Tickets {
             let reason = format!("is limited to {RENDER_MAX} tickets per call. Select tickets with the places field");
             return Err(status::bad_field("draw", reason));
         }
-        let decryptor = Decryptor::unmasked(self.port.router().master_file(), message.event_id);
+        let decryptor = Decryptor::unmasked(self.port.router().master_file(), sale);
         let mut holders = BTreeMap::new();
         for (number, envelope) in &order.holders {
             let person = decryptor.decrypt(Some(envelope));
             holders.insert(*number, person.map_err(status::refused)?.name);
         }
         self.add_seat_names(&layout, &mut drafts)?;
-        let key = EventKey::new(message.event_id, order.secret);
-        let render = (!order.is_rotating_only).then_some(message.draw);
+        let key = EventKey::new(sale, order.secret);
+        let static_code = if order.is_rotating_only {
+            StaticCode::Omitted
+        } else if message.draw {
+            StaticCode::WithSvg
+        } else {
+            StaticCode::Text
+        };
         let (priced, hides_gifts) = (order.priced, order.hides_given_codes && message.places.is_empty());
         let complete = move |draft: Draft| {
             let holder = holders.remove(&draft.ticket.number).unwrap_or_default();
-            let ticket = ticket_message(draft, holder, priced.as_ref(), &key, render);
+            let ticket = ticket_message(draft, holder, priced.as_ref(), &key, static_code);
             if ticket.is_given && hides_gifts { for_giver(ticket) } else { ticket }
         };
         let tickets = if message.draw || drafts.len() > SIGNED_IN_PLACE_MAX {
@@ -171,9 +177,8 @@ impl Tickets {
         for draft in drafts {
             for place in &draft.seats {
                 let run = SeatRun { section: place.section, count: 1, first: place.seat };
-                let names = self.names.of_shared(layout, &SeatRuns::One(run));
                 let mut names =
-                    names.map_err(|error| status::internal(&format!("cannot read the event's seat map: {error}")))?;
+                    self.names.of_shared(layout, &SeatRuns::One(run)).map_err(status::unreadable_seat_map)?;
                 let name = names.pop().unwrap_or_default();
                 // A ticket can span several seats. The first goes into `seat`, and the others into `also`.
                 match draft.message.seat {
@@ -186,7 +191,7 @@ impl Tickets {
     }
 
     /// Creates the secret from which all the event's ticket codes are derived. If two calls race, the first one wins.
-    pub(crate) async fn make_secret(&self, event_id: u64, deadline: Instant) -> Result<(), Status> {
+    pub(crate) async fn make_secret(&self, event_id: SaleId, deadline: Instant) -> Result<(), Status> {
         let Port::Partners(partners) = &self.port else {
             return Err(status::refused(Rejection::NoTicketSecret));
         };
@@ -205,7 +210,7 @@ impl Tickets {
             hash: 0,
             command: onsale_domain::command::Command::SetTicketSecret { secret: secret.try_into().unwrap_or_default() },
         };
-        unary::submit_command(partners, SaleId(event_id), &request, deadline).await.map(drop)
+        unary::submit_command(partners, event_id, &request, deadline).await.map(drop)
     }
 }
 
@@ -213,11 +218,10 @@ impl Tickets {
 async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Status> + Send + 'static,
 ) -> Result<T, Status> {
-    let result = tokio::task::spawn_blocking(work).await;
-    result.map_err(status::internal_error)?
+    tokio::task::spawn_blocking(work).await.map_err(status::internal_error)?
 }
 
-/// Removes all that admits. A shop shows the whole order to its buyer, who has given this ticket away.
+/// Removes every code that grants entry. A shop shows the whole order to its buyer, who has given this ticket away.
 fn for_giver(mut ticket: Ticket) -> Ticket {
     let Ticket { code, drawn, typed_number, season_code, gift_card_code, medium, .. } = &mut ticket;
     for secret in [code, drawn, typed_number, season_code, gift_card_code, medium] {
@@ -226,19 +230,26 @@ fn for_giver(mut ticket: Ticket) -> Ticket {
     Ticket { rotating: None, ..ticket }
 }
 
-/// Completes a draft. `render` says whether to draw the static code as SVG, and is `None` if the ticket has none.
+/// The form in which a response has a ticket's static code, as opposed to its rotating one.
+#[derive(Clone, Copy, PartialEq)]
+enum StaticCode {
+    Omitted,
+    Text,
+    WithSvg,
+}
+
 fn ticket_message(
     draft: Draft,
     holder: String,
     priced: Option<&PriceWithList>,
     key: &EventKey,
-    render: Option<bool>,
+    static_code: StaticCode,
 ) -> Ticket {
     let (ticket, record) = (&draft.ticket, draft.record);
     let id = TicketId::from(ticket);
     let kind = ticket.kind.unwrap_or(0);
     let ticket_type = priced.and_then(|priced| priced.price_list.list.types.get(usize::from(kind)));
-    let code = render.map(|_| key.code(id, kind)).unwrap_or_default();
+    let code = if static_code == StaticCode::Omitted { String::new() } else { key.code(id, kind) };
     let rotating = key.rotating(id);
     let without_codes = Ticket {
         number: TicketId::short(ticket.number),
@@ -264,10 +275,7 @@ fn ticket_message(
         return without_codes;
     }
     Ticket {
-        drawn: match render {
-            Some(true) => svg(&code).unwrap_or_default(),
-            Some(false) | None => String::new(),
-        },
+        drawn: if static_code == StaticCode::WithSvg { svg(&code).unwrap_or_default() } else { String::new() },
         code,
         rotating: Some(RotatingCode {
             value_pattern: rotating.pattern,
@@ -286,7 +294,7 @@ impl Tickets {
         match self.read(&message, reader, deadline).await {
             // An event gets its ticket secret when its tickets are first read.
             Err(error) if is_rejected_with(&error, Rejection::NoTicketSecret) => {
-                self.make_secret(message.event_id, deadline).await?;
+                self.make_secret(SaleId(message.event_id), deadline).await?;
                 self.read(&message, reader, deadline).await
             }
             read => read,

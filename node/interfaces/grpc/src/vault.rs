@@ -23,7 +23,6 @@ impl VaultService for VaultReads {
         &self,
         request: Request<FindEnvelopesRequest>,
     ) -> Result<Response<FindEnvelopesResponse>, Status> {
-        // `fetch_local` searches this node's replica.
         match fetch_local(&*self.0, request.into_inner()).await {
             Some(Ok(page)) => Ok(Response::new(page)),
             Some(Err(reason)) => Err(status::refused(reason)),

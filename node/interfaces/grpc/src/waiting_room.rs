@@ -29,7 +29,7 @@ use onsale_engine::trace::CallSpan;
 use onsale_proto::channel::v1::{
     ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest, JoinBatchResponse,
     JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse, JoinWaitlistRequest,
-    JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest, ListPassKeysResponse, PassKey,
+    JoinWaitlistResponse, LeaveRequest, LeaveResponse, ListPassKeysRequest, ListPassKeysResponse, PassKey, Place,
     ProofRequest, ProofResponse, StatusManyRequest, StatusManyResponse, StatusRequest, StatusResponse, VisitorPhase,
     WatchPlaceRequest, WatchPlaceResponse,
 };
@@ -80,8 +80,7 @@ impl Admission {
         let partners = self.partners()?;
         let mut record = Vec::with_capacity(64);
         input::encode(message, identity, partners.pass_keys.as_ref(), &mut record).map_err(status::invalid_input)?;
-        let sale = SaleId(message.event_id());
-        let answer = unary::submit(&partners.gateway, sale, record, deadline, span).await;
+        let answer = unary::submit(&partners.gateway, message.event_id(), record, deadline, span).await;
         status::into_result(answer, partners.clock.now_ms())
     }
 }
@@ -112,10 +111,6 @@ pub(crate) fn parse_visitors(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, S
     violations.finish(visitors).map_err(status::bad_request)
 }
 
-fn consistency_for(request: &StatusManyRequest) -> Consistency {
-    if request.linearizable { Consistency::Linearizable } else { Consistency::Any }
-}
-
 /// Returns each visitor's party size, which defaults to 1.
 fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, Status> {
     let (sizes, visitors) = (&message.party_sizes, message.visitors.len());
@@ -123,8 +118,7 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
     if !sizes.is_empty() && sizes.len() != visitors {
         violations.add("party_sizes", "must be empty, or have one entry for each visitor");
     }
-    let explicit = sizes.iter().copied();
-    let sizes = explicit.chain(std::iter::repeat(1)).take(visitors);
+    let sizes = sizes.iter().copied().chain(std::iter::repeat(1)).take(visitors);
     violations.finish(sizes).map_err(status::bad_request)
 }
 
@@ -133,7 +127,7 @@ impl Admission {
     pub async fn join(&self, request: Request<JoinRequest>) -> Result<JoinResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let span = crate::call_span(&request);
         let contact = contacts::visitor_command(&self.rooms.port, &request).await?;
         let holders_call = (!request.get_ref().holders.is_empty()).then(|| Call::new(&request));
@@ -143,14 +137,13 @@ impl Admission {
         // Screen the join for rate limits and bots. This may leave a CAPTCHA to verify.
         if let Some(captcha_check) = partners.screen_join(identity, &mut message)? {
             // Validate the join first, so that a malformed one does not use up its CAPTCHA token.
-            let result = message.to_record(identity, &mut Vec::new());
-            result.map_err(status::bad_request)?;
+            message.to_record(identity, &mut Vec::new()).map_err(status::bad_request)?;
             captcha_check.finish(deadline).await?;
         }
         // To rejoin, the visitor's earlier admission must be ended first.
         if message.rejoin {
             let end = EncryptedCommand {
-                event_id: message.event_id,
+                event_id: SaleId(message.event_id),
                 key: None,
                 service: Service::EndTurn { visitor: parse_visitor(&message.visitor)? },
             };
@@ -172,7 +165,7 @@ impl Admission {
     pub async fn join_many(&self, request: Request<JoinManyRequest>) -> Result<JoinManyResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let span = crate::call_span(&request);
         let message = request.into_inner();
         let visitors = parse_visitors(&message.visitors)?;
@@ -198,8 +191,7 @@ impl Admission {
         // Verify each visitor's token, and encode the accepted joins. `indexes` maps each record to its position in the
         // request.
         let (mut records, mut indexes) = (Vec::new(), Vec::with_capacity(visitors.len()));
-        let tokens = message.enqueue_tokens.iter().map(String::as_str);
-        let tokens = tokens.chain(std::iter::repeat(""));
+        let tokens = message.enqueue_tokens.iter().map(String::as_str).chain(std::iter::repeat(""));
         let inputs = tokens.zip(parties);
         for ((at, visitor), (token, party_size)) in (0..).zip(&visitors).zip(inputs) {
             if !token.is_empty() && at % TOKENS_AT_ONCE == 0 {
@@ -216,7 +208,7 @@ impl Admission {
             let hash = |hashes: &[bytes::Bytes]| hashes.get(at as usize).cloned().unwrap_or_default();
             let mut join = JoinRequest {
                 event_id: message.event_id,
-                visitor: reader::encode_id(*visitor),
+                visitor: crate::output::id(visitor.0),
                 priority_class,
                 party_size,
                 address_hash: hash(&message.address_hashes),
@@ -244,8 +236,7 @@ impl Admission {
     }
 
     pub async fn join_batch(&self, request: Request<JoinBatchRequest>) -> Result<JoinBatchResponse, Status> {
-        let results = batch::join(&self.rooms, request).await?;
-        Ok(JoinBatchResponse { results })
+        Ok(JoinBatchResponse { results: batch::join(&self.rooms, request).await? })
     }
 
     pub async fn status(&self, request: Request<StatusRequest>) -> Result<StatusResponse, Status> {
@@ -276,9 +267,8 @@ impl Admission {
         let place = places.into_iter().next().unwrap_or_default();
         let mut updates = self.watchers.watch(&self.rooms, reader, sale, visitor, place);
         updates.mark_changed();
-        let method = Method::WATCH_PLACE;
-        let end = partner_stream_end(partners, method, caller, Some(event_id), timeout);
-        let meter = CallMeter::begin(&partners.metrics, method);
+        let end = partner_stream_end(partners, Method::WATCH_PLACE, caller, Some(sale), timeout);
+        let meter = CallMeter::begin(&partners.metrics, Method::WATCH_PLACE);
         let stream = PlaceStream { updates, end: Box::pin(end), meter, is_over: false };
         Ok(futures::stream::unfold(stream, PlaceStream::next).boxed())
     }
@@ -286,7 +276,7 @@ impl Admission {
     pub async fn leave(&self, request: Request<LeaveRequest>) -> Result<LeaveResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let span = crate::call_span(&request);
         let message = request.into_inner();
         partners.check_visible(&caller, SaleId(message.event_id))?;
@@ -331,8 +321,7 @@ impl Admission {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
-        let location = reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline);
-        let replica = match location.await? {
+        let replica = match reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
@@ -366,7 +355,7 @@ impl Admission {
     pub async fn join_waitlist(&self, request: Request<JoinWaitlistRequest>) -> Result<JoinWaitlistResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let (call, span) = (Call::new(&request), crate::call_span(&request));
         let entry = people::waitlist_entry(&self.rooms.port, &call, request.into_inner()).await?;
         let (log_index, _) = self.execute(&entry, CallerIdentity::of(&caller), deadline, span).await?;
@@ -387,7 +376,7 @@ impl Admission {
 }
 
 /// Returns the reason why a visitor cannot claim a pass.
-fn not_admitted(place: &onsale_proto::channel::v1::Place) -> Rejection {
+fn not_admitted(place: &Place) -> Rejection {
     match place.phase() {
         VisitorPhase::Unknown => Rejection::UnknownVisitor,
         VisitorPhase::Served | VisitorPhase::Expired => Rejection::PassExpired,
@@ -421,7 +410,7 @@ fn join_refusal(at: u32, answer: &Answer) -> Option<JoinRefused> {
 
 /// Streams a visitor's queue position until it is final.
 struct PlaceStream {
-    updates: tokio::sync::watch::Receiver<onsale_proto::channel::v1::Place>,
+    updates: tokio::sync::watch::Receiver<Place>,
     end: std::pin::Pin<Box<dyn Future<Output = Status> + Send>>,
     meter: CallMeter,
     is_over: bool,
@@ -464,8 +453,8 @@ impl Admission {
         deadline: Instant,
     ) -> Result<StatusManyResponse, Status> {
         let visitors = parse_visitors(&message.visitors)?;
-        let (sale, consistency) = (SaleId(message.event_id), consistency_for(&message));
-        let places = self.rooms.read(reader, sale, visitors, consistency, deadline).await?;
+        let consistency = if message.linearizable { Consistency::Linearizable } else { Consistency::Any };
+        let places = self.rooms.read(reader, SaleId(message.event_id), visitors, consistency, deadline).await?;
         Ok(StatusManyResponse { places })
     }
 }

@@ -21,10 +21,7 @@ impl Webhooks {
         let node = node.ok_or_else(|| status::failed(FailureReason::Busy, RETRY_MS))?;
         Requests::begin(node, caller).await.map_err(to_status)
     }
-}
 
-/// The rpcs of `WebhookService`.
-impl Webhooks {
     pub async fn create_webhook(
         &self,
         request: Request<pb::CreateWebhookRequest>,

@@ -26,7 +26,7 @@ use onsale_api::text::id_text;
 use onsale_auth::role::{Right, Role};
 use onsale_cluster::author;
 use onsale_cluster::components::ClientIdentity;
-use onsale_core::ids::{HoldId, IdempotencyKey, OrderId};
+use onsale_core::ids::{HoldId, IdempotencyKey, OrderId, SaleId};
 use onsale_engine::forward::{CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER, MESSAGE_IDS_HEADER};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, with_span};
 use onsale_platform::Subjects;
@@ -121,33 +121,33 @@ impl HttpCall {
     /// Identifies the caller by a session cookie, a client certificate or a bearer token. On routes that allow it, a
     /// joining node may use its node certificate or the cluster's secret.
     fn authenticate(&self) -> Result<Caller, Problem> {
-        let admin = &self.app.admin.team;
+        let team = &self.app.admin.team;
         let authorization = header(&self.request, AUTHORIZATION.as_str());
         let joining_node =
             || Caller { key_id: JOINING.into(), role: Role::Operator.into(), organiser: None, sells_as: None };
         if let Some(token) = self.session() {
             crate::cookie::check_csrf(&self.request)?;
-            return admin.authorize(token);
+            return team.authorize(token);
         }
         let lets_nodes_join = self.policy()?.admits_new_nodes;
         match self.request.conn_data::<ClientIdentity>() {
             Some(ClientIdentity::Key(key_id)) if authorization.is_none() => {
-                return admin.authorize_certified(key_id);
+                return team.authorize_certified(key_id);
             }
             Some(ClientIdentity::Node(node)) => match header(&self.request, CALLER_HEADER) {
                 None | Some(JOINING) if lets_nodes_join => return Ok(joining_node()),
                 // A cluster member forwarded this request. It has verified the caller's client certificate, which
                 // cannot be passed on, so it names the caller's key in a header instead.
-                Some(key_id) if self.app.admin.node.is_member(*node) => return admin.authorize_certified(key_id),
+                Some(key_id) if self.app.admin.node.is_member(*node) => return team.authorize_certified(key_id),
                 _ => {}
             },
             _ => {}
         }
         let token = bearer(&self.request)?;
-        if lets_nodes_join && admin.knows_secret(token) {
+        if lets_nodes_join && team.knows_secret(token) {
             return Ok(joining_node());
         }
-        admin.authorize(token)
+        team.authorize(token)
     }
 
     /// Repeats the checks that admitted the call.
@@ -162,7 +162,7 @@ impl HttpCall {
     }
 
     /// Returns the event and the orders in it that the path refers to, if any.
-    fn subject(&self) -> Option<(u64, Subject)> {
+    fn subject(&self) -> Option<(SaleId, Subject)> {
         let (event_id, policy) = (self.param("event_id").parse().ok()?, self.policy().ok()?);
         let id = |name| onsale_api::requests::id(name, self.request.match_info().get(name)?).ok();
         let is_about_orders = matches!(policy.right, Right::ReadOrders | Right::ManageOrders);
@@ -187,7 +187,7 @@ impl HttpCall {
     fn check_access(&self, caller: &Caller) -> Result<(), Problem> {
         let policy = self.policy()?;
         let event_id = self.param("event_id").parse().ok();
-        // The session shows the console that it must ask for the setup of a second factor.
+        // This path is exempt, because the console learns from it that a second factor must be set up.
         if self.request.path() != "/v1/session" {
             self.app.admin.team.check_enrolment(caller)?;
         }
@@ -234,15 +234,12 @@ impl HttpCall {
         Err(Problem::new(Reason::Forbidden, detail).with("right", policy.right))
     }
 
-    /// Returns the authenticated caller.
     pub fn caller(&self) -> Result<Caller, Problem> {
         let caller = self.request.extensions().get::<Caller>().cloned();
         caller.ok_or_else(|| Problem::new(Reason::Internal, "the request was not authenticated"))
     }
 
-    /// Reads the body, within the route's size limit.
     async fn read_body(&self, payload: Payload) -> Result<Bytes, Problem> {
-        // Routes that accept a large upload, such as a seating plan, have a configurable limit.
         let max = if self.policy()?.has_large_body { self.app.plan_bytes_max } else { SMALL_BODY_BYTES };
         read_body(&self.request, payload, max, BODY_TIMEOUT).await
     }
@@ -376,7 +373,6 @@ impl HttpCall {
         }
     }
 
-    /// Returns the request's span, if it is traced.
     fn span(&self) -> Option<Arc<CallSpan>> {
         self.request.extensions().get().cloned()
     }
@@ -432,6 +428,7 @@ impl HttpCall {
             Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}")).with("node_id", node)
         };
         match result {
+            // Relay the other node's status, headers and body.
             Ok(upstream) => {
                 let status = StatusCode::from_u16(upstream.status).unwrap_or(StatusCode::BAD_GATEWAY);
                 let mut response = HttpResponse::build(status);
@@ -448,9 +445,8 @@ impl HttpCall {
                 if upstream.status != 404 {
                     return Ok(response.streaming(upstream.into_stream()));
                 }
-                // This node has the route, so if the other node reports an unknown path, it runs an older version.
-                // `require_level` then fails with a clearer error: the cluster has not finished upgrading to the newest
-                // version of the replicated log's rules.
+                // This node has the route, so a node that reports an unknown path runs an older version.
+                // `require_level` then gives the clearer error that the cluster has not finished upgrading.
                 let stream = upstream.into_stream();
                 let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
                 let body = parts.concat();

@@ -4,8 +4,6 @@
 
 use std::time::Duration;
 
-use actix_web::HttpResponse;
-use actix_web::http::header::CACHE_CONTROL;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use onsale_api::operations::events::lifecycle::WatchSeats;
@@ -42,11 +40,7 @@ async fn watch(call: HttpCall) -> Response {
     let (messages, queue) = mpsc::channel(QUEUE_LEN);
     let stopping = call.app.stopping.clone();
     call.app.runtime.spawn(pump(feed, messages, stopping, permit));
-    Ok(HttpResponse::Ok()
-        .content_type("text/event-stream")
-        .insert_header(crate::proxy::UNBUFFERED)
-        .insert_header((CACHE_CONTROL, "no-store"))
-        .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
+    Ok(crate::proxy::event_stream().streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
 }
 
 /// Acquires one of the node's permits for open streams.
@@ -54,8 +48,7 @@ pub fn permit(call: &HttpCall) -> Result<Permit, Problem> {
     let caller = call.caller()?;
     let permit = call.app.feeds.take(caller.tenant(), &caller.key_id);
     permit.map_err(|limit| {
-        let detail = format!("{limit} of open streams: close some, or use another node");
-        Problem::new(Reason::Busy, detail)
+        Problem::new(Reason::Busy, format!("{limit} of open streams: close some, or use another node"))
     })
 }
 

@@ -70,8 +70,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         return invalid_link(&request, &app);
     };
     let pages = pages_for(&request, &app, &link.purchase.language);
-    let agent = request.headers().get(USER_AGENT);
-    let agent = agent.map(|it| String::from_utf8_lossy(it.as_bytes())).unwrap_or_default();
+    let agent = request.headers().get(USER_AGENT).map(|it| String::from_utf8_lossy(it.as_bytes())).unwrap_or_default();
     let mobile_markers = ["Mobi", "Android", "iPhone", "iPad"];
     if mobile_markers.iter().any(|word| agent.contains(word)) {
         // WeChat's built-in browser cannot open providers' mobile payment pages. Do not start the payment yet, or the
@@ -80,8 +79,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
             let lines = [pages.text("open_in_browser")];
             return Ok(html_response(StatusCode::OK).body(pages.explanation(&lines, &link.back)));
         }
-        // `phone` is the IP address of the buyer's phone.
-        link.purchase.phone = buyer_address(&request);
+        link.purchase.mobile_ip = buyer_address(&request);
     }
     let (admin, task_account, task_link) = (Arc::clone(&app.admin), account.clone(), link.clone());
     let start = async move { admin.money.start_payment(&task_account, &task_link).await };
@@ -116,8 +114,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
 /// goes only to the provider, which compares it with the one that it sees.
 pub(crate) fn buyer_address(request: &HttpRequest) -> Option<IpAddr> {
     let info = request.connection_info();
-    let headers = request.headers().get_all("x-forwarded-for");
-    let lines = headers.filter_map(|it| it.to_str().ok());
+    let lines = request.headers().get_all("x-forwarded-for").filter_map(|it| it.to_str().ok());
     let texts = lines.flat_map(|line| line.split(',')).chain(info.realip_remote_addr());
     let forwarded = texts.map(str::trim).filter_map(|text| {
         let with_port = text.parse::<SocketAddr>().map(|it| it.ip());
@@ -158,10 +155,10 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
     };
     // The outcome's page reloads itself, which must not use up the provider's rate limit.
     if request.query_string() == outcome::RELOAD_QUERY {
-        return outcome::show(&request, &app, terms.id, false).await;
+        let has_given_up = false;
+        return outcome::show(&request, &app, terms.id, has_given_up).await;
     }
-    let headers = request.headers().get_all(COOKIE);
-    let cookies = headers.filter_map(|value| value.to_str().ok());
+    let cookies = request.headers().get_all(COOKIE).filter_map(|value| value.to_str().ok());
     let shop_link = (cookies.flat_map(|line| line.split(';')))
         .filter_map(|pair| pair.trim().strip_prefix(SHOP_COOKIE)?.strip_prefix('='))
         .filter_map(|sealed| account.real.verify_link(sealed))
@@ -177,10 +174,10 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
         return Ok(redirect(html_response(StatusCode::OK), &url));
     }
     // Stripe returns a buyer who has not paid only if they cancel. Payment apps may return before the result is known.
-    let has_left = is_unpaid && (has_cancelled || provider.kind() == "stripe");
+    let has_given_up = is_unpaid && (has_cancelled || provider.kind() == "stripe");
     match shop_link {
         Some(link) => Ok(redirect(html_response(StatusCode::OK), &link.back)),
-        None => outcome::show(&request, &app, payment, has_left).await,
+        None => outcome::show(&request, &app, payment, has_given_up).await,
     }
 }
 

@@ -88,7 +88,7 @@ fn is_copy(request: &HttpRequest) -> bool {
     request.app_data::<Data<AppState>>().is_some_and(|app| app.admin.node.map().is_copy())
 }
 
-/// The style sheets show the attribute, so the mark needs no script and no network.
+/// Marks a page of a test copy with an attribute that the style sheets display, so it needs no script.
 fn marked_as_copy(page: &[u8]) -> Bytes {
     String::from_utf8_lossy(page).replacen("<html", &format!("<html data-copy=\"{COPY_NOTICE}\""), 1).into()
 }

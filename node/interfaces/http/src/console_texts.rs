@@ -22,8 +22,7 @@ impl Texts {
 
     /// Returns the path of each file below `console/`.
     pub fn names(&self) -> impl Iterator<Item = String> {
-        let names = self.0.iter().map(|(language, _)| file_name(language));
-        names.chain([LIST.to_owned()])
+        self.0.iter().map(|(language, _)| file_name(language)).chain([LIST.to_owned()])
     }
 
     pub fn content(&self, name: &str) -> Option<Bytes> {

@@ -1,5 +1,6 @@
-//! Shows a node's rehearsal how its request arrived behind the proxies. These probes are not part of the API. They lie
-//! under the paths that they stand for, so that a proxy applies the same rules, and need a token that only nodes have.
+//! Echoes a request as it arrived. A *rehearsal* is a node's test of the proxies in front of it, and calls these paths.
+//! They lie under the real paths, so that a proxy applies the same rules. They are not part of the API, and need a
+//! token that only nodes have.
 
 use std::time::Duration;
 
@@ -33,11 +34,7 @@ async fn serve(request: HttpRequest, app: Data<AppState>, payload: Payload) -> H
             tokio::time::sleep(pause).await;
             Ok::<_, Problem>(Bytes::from_static(b": echo\n\n"))
         });
-        return HttpResponse::Ok()
-            .content_type("text/event-stream")
-            .insert_header(crate::proxy::UNBUFFERED)
-            .insert_header((CACHE_CONTROL, "no-store"))
-            .streaming(messages);
+        return crate::proxy::event_stream().streaming(messages);
     }
     match tokio::time::timeout(TIMEOUT, payload.to_bytes_limited(BODY_BYTES_MAX)).await {
         Ok(Ok(Ok(body))) => echo(&request, &app, &body),

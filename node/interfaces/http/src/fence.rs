@@ -1,5 +1,5 @@
-//! Tells the counter and the doors why a node without the right to sell refuses them. The node's log refuses their
-//! commands in any case.
+//! Refuses box offices and scanners with a clear error while this cluster is fenced off, or may have been replaced by
+//! another. The node's log would refuse their commands in any case.
 
 use actix_web::dev::ServiceRequest;
 use onsale_api::problem::{Problem, Reason};
@@ -8,7 +8,7 @@ use onsale_platform::Subjects;
 
 pub(crate) fn refusal(admin: &Subjects, request: &ServiceRequest) -> Option<Problem> {
     let (stop, path) = (admin.platform.sales_stop()?, request.path());
-    // A door would take the offline bundle of a replaced history for a current one.
+    // A scanner must not download its offline ticket list from a replaced cluster.
     let is_refused = path.starts_with("/v1/events")
         && (!request.method().is_safe() || path.ends_with("/gate/bundle") || path.ends_with("/gate/updates"));
     let reason = match stop {

@@ -20,14 +20,12 @@ pub(crate) async fn alive() -> HttpResponse {
 pub async fn ready(app: Data<AppState>) -> Response {
     let health = app.admin.node.health();
     // A node that is excluded from the cluster reports that instead, because its migration cannot end.
-    if let (None, Some(notice)) = (&health.stranger, app.admin.platform.migration_notice()) {
+    if let (None, Some(notice)) = (&health.exclusion, app.admin.platform.migration_notice()) {
         return Err(Problem::new(Reason::NotReady, notice));
     }
-    if let Some(notice) = app
-        .admin
-        .platform
-        .recovery_notice()
-        .filter(|_| health.stranger.is_none() && app.admin.node.is_recovering_by_itself())
+    if let Some(notice) = app.admin.platform.recovery_notice()
+        && health.exclusion.is_none()
+        && app.admin.node.is_recovering_by_itself()
     {
         return Err(Problem::new(Reason::NotReady, notice));
     }
@@ -39,7 +37,7 @@ pub async fn ready(app: Data<AppState>) -> Response {
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {
-    let Health { node_id, is_ready, stranger: membership_error, stopped_groups, disputed_groups } = health;
+    let Health { node_id, is_ready, exclusion, stopped_groups, disputed_groups } = health;
     if is_ready {
         let mut body = json!({ "ready": true, "node_id": node_id });
         // A disputed group's replicas disagree, but this node's has not been stopped, so the node stays ready.
@@ -49,7 +47,7 @@ fn readiness(health: Health) -> Result<Value, Problem> {
         return Ok(body);
     }
     let stopped: Vec<String> = stopped_groups.iter().map(u32::to_string).collect();
-    let detail = match (membership_error, stopped.is_empty()) {
+    let detail = match (exclusion, stopped.is_empty()) {
         (Some(detail), _) => detail,
         (None, true) => "the node is starting, catching up or shutting down".to_owned(),
         (None, false) => format!(

@@ -59,7 +59,6 @@ use self::state::AppState;
 
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The server's configuration.
 pub struct Settings {
     /// The `host:port` to listen on. Port 0 picks a free port.
     pub address: String,

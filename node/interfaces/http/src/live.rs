@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::HttpResponse;
-use actix_web::http::header::CACHE_CONTROL;
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
 use onsale_api::call::{Answer, Caller, Refusal};
@@ -14,6 +12,7 @@ use onsale_api::operations::events::live::FollowTopics;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{self, Feed};
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_platform::Subjects;
 use serde::Serialize;
 use tokio::sync::mpsc;
@@ -35,7 +34,7 @@ pub(crate) fn handlers(handlers: &mut Handlers) {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Topics {
-    event_id: Option<u64>,
+    event_id: Option<SaleId>,
     seats: bool,
     event: bool,
     queue: bool,
@@ -121,7 +120,8 @@ async fn follow(call: HttpCall) -> Response {
         Handled::Local(live) => live,
         Handled::Remote(response) => return Ok(response),
     };
-    let ((messages, queue), mut stopping) = (mpsc::channel(QUEUE_LEN), call.app.stopping.clone());
+    let (messages, queue) = mpsc::channel(QUEUE_LEN);
+    let mut stopping = call.app.stopping.clone();
     call.app.runtime.spawn(async move {
         tokio::select! {
             // An error can be ignored: the client reconnects, and then gets the error or is forwarded.
@@ -131,11 +131,7 @@ async fn follow(call: HttpCall) -> Response {
         }
         drop(permit);
     });
-    Ok(HttpResponse::Ok()
-        .content_type("text/event-stream")
-        .insert_header(crate::proxy::UNBUFFERED)
-        .insert_header((CACHE_CONTROL, "no-store"))
-        .streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
+    Ok(crate::proxy::event_stream().streaming(ReceiverStream::new(queue).map(Ok::<_, Problem>)))
 }
 
 fn message(topic: &str, revision: Option<u64>, data: &impl Serialize) -> String {
@@ -199,7 +195,8 @@ impl Live {
             self.feed = feed;
             return Ok(());
         }
-        let seats = self.admin.events.read_seats(event_id, false).await?;
+        let is_linearizable = false;
+        let seats = self.admin.events.read_seats(event_id, is_linearizable).await?;
         self.pending += &message("seats", Some(seats.revision), &seats);
         self.feed = self.admin.events.watch_seats(event_id, seats.revision).await?;
         Ok(())
@@ -245,7 +242,7 @@ mod tests {
     #[test]
     fn topics_must_belong_to_one_event() {
         let topics = Topics::parse("seats:12, queue:12,nodes,").unwrap();
-        assert_eq!(topics, Topics { event_id: Some(12), seats: true, event: false, queue: true, nodes: true });
+        assert_eq!(topics, Topics { event_id: Some(SaleId(12)), seats: true, event: false, queue: true, nodes: true });
         for invalid in ["seats:12,event:13", "seats", "prices:12", "event:x"] {
             assert_eq!(Topics::parse(invalid).unwrap_err().status, 400, "{invalid}");
         }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use actix_web::http::StatusCode;
 use actix_web::http::header::{AUTHORIZATION, CACHE_CONTROL};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
@@ -39,13 +40,16 @@ async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
 /// `client_secret`.
 async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let Ok(grant) = serde_urlencoded::from_bytes::<Grant>(&body) else {
-        return Ok(oauth_error(400, "invalid_request", "grant_type is missing"));
+        return Ok(oauth_error(StatusCode::BAD_REQUEST, "invalid_request", "grant_type is missing"));
     };
     if grant.grant_type != "client_credentials" {
-        return Ok(oauth_error(400, "unsupported_grant_type", "grant_type must be client_credentials"));
+        return Ok(oauth_error(
+            StatusCode::BAD_REQUEST,
+            "unsupported_grant_type",
+            "grant_type must be client_credentials",
+        ));
     }
-    let header = request.headers().get(AUTHORIZATION);
-    let authorization = header.and_then(|value| value.to_str().ok());
+    let authorization = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
     let (client_id, secret) = authorization.and_then(parse_basic).unwrap_or((grant.client_id, grant.client_secret));
     let work = app.run(|admin| async move { admin.team.exchange(&client_id, &secret, OAUTH_TTL).await });
     match work.await? {
@@ -53,7 +57,9 @@ async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Body) -
             let expires_in = ends_ms.saturating_sub(app.admin.node.now_ms()) / 1000;
             Ok(no_store().json(Granted { access_token: token, token_type: "Bearer", expires_in }))
         }
-        Err(problem) if problem.status == 401 => Ok(oauth_error(401, "invalid_client", &problem.detail)),
+        Err(problem) if problem.status == 401 => {
+            Ok(oauth_error(StatusCode::UNAUTHORIZED, "invalid_client", &problem.detail))
+        }
         Err(problem) => Err(problem),
     }
 }
@@ -67,10 +73,9 @@ fn parse_basic(value: &str) -> Option<(String, String)> {
 }
 
 /// Builds an error in the format of RFC 6749, which OAuth clients expect.
-fn oauth_error(status: u16, error: &str, detail: &str) -> HttpResponse {
-    let status = actix_web::http::StatusCode::from_u16(status).unwrap_or_default();
+fn oauth_error(status: StatusCode, error: &str, detail: &str) -> HttpResponse {
     let mut response = HttpResponse::build(status);
-    if status.as_u16() == 401 {
+    if status == StatusCode::UNAUTHORIZED {
         response.insert_header(("www-authenticate", "Basic realm=\"onsale\""));
     }
     response.json(NotGranted { error, error_description: detail })

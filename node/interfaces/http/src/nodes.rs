@@ -16,7 +16,7 @@ pub(crate) fn handlers(handlers: &mut Handlers) {
 }
 
 async fn join(call: HttpCall) -> Response {
-    let node = call.operation::<AddNode>()?.body.into_node()?;
+    let node = call.operation::<AddNode>()?.body.checked()?;
     // A node's certificate may only add that same node, unless a member is forwarding the request.
     if let Some(ClientIdentity::Node(certified)) = call.request.conn_data()
         && !(call.is_forwarded() && call.app.admin.node.is_member(*certified))

@@ -6,6 +6,7 @@ use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, ResponseError as _};
 use onsale_api::operation::Operation as _;
 use onsale_api::operations::money::payments::{ReceivePaymentCallback, ReceivePaymentWebhook};
+use onsale_core::ids::SaleId;
 use onsale_money::checkout::Checkout;
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
@@ -89,7 +90,7 @@ async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[
     // Staying on this worker lets webhooks cross to the main runtime in batches. Money for an unknown event goes to
     // the root group instead, which must be called from the main runtime.
     let payment = status.payment.parse::<PaymentId>();
-    if payment.is_ok_and(|id| app.admin.money.has_event(id.event)) {
+    if payment.is_ok_and(|id| app.admin.money.has_event(SaleId(id.event))) {
         app.admin.money.record_status(&provider, status).await?;
         return Ok(HttpResponse::NoContent().finish());
     }

@@ -2,12 +2,18 @@
 
 use std::time::Duration;
 
-use actix_web::HttpRequest;
-use actix_web::http::header::HeaderMap;
+use actix_web::http::header::{CACHE_CONTROL, HeaderMap};
+use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
 use onsale_platform::Subjects;
 
-/// Without this header, nginx holds an event stream back until its buffer is full.
-pub(crate) const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
+/// Begins a response of server-sent events.
+pub(crate) fn event_stream() -> HttpResponseBuilder {
+    let mut response = HttpResponse::Ok();
+    response.content_type("text/event-stream");
+    // Without this header, nginx holds an event stream back until its buffer is full.
+    response.insert_header(("x-accel-buffering", "no")).insert_header((CACHE_CONTROL, "no-store"));
+    response
+}
 
 /// Longer than the minute for which most proxies reuse an idle connection.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(75);

@@ -1,11 +1,11 @@
-//! Keeps sales and doors closed until a recovery has finished.
+//! Refuses sales and check-ins until the cluster has recovered from a restore or a takeover.
 
 use actix_web::dev::ServiceRequest;
 use actix_web::http::Method;
 use onsale_api::problem::{Problem, Reason};
 use onsale_platform::Subjects;
 
-/// The subjects below `/v1` that can be changed meanwhile: signing in, and repairing the cluster.
+/// The paths below `/v1` that accept writes meanwhile: signing in, and repairing the cluster.
 const SERVED: [&str; 16] = [
     "backup",
     "cluster",
@@ -36,7 +36,7 @@ fn is_served(method: &Method, path: &str) -> bool {
     match Vec::from_iter(path.split('/').skip(1))[..] {
         ["v1", "events", _, "gate", ..] => false,
         ["v1", "events", _, "reapply" | "reinstatements" | "pause" | "resume"] => true,
-        ["v1", subject, ..] if SERVED.contains(&subject) => true,
+        ["v1", prefix, ..] if SERVED.contains(&prefix) => true,
         _ => [Method::GET, Method::HEAD].contains(method),
     }
 }

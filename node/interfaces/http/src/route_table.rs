@@ -1,4 +1,4 @@
-//! Builds the router from the declared operations. Most are answered by the route of their subject. Those that need
+//! Builds the router from the declared operations. Most are answered by a use case of a feature crate. Those that need
 //! cookies, pages or the connection itself have a handler in this crate.
 
 use std::collections::BTreeMap;
@@ -65,7 +65,7 @@ fn guarded(handler: AnyHandler) -> Route {
     })
 }
 
-/// Answers a request with the route of its subject.
+/// Answers a request with the use case for its method and path.
 async fn run(call: HttpCall, key: (&'static str, &'static str)) -> Response {
     let route = call.app.routes.get(&key).ok_or_else(|| Problem::new(Reason::Internal, "the route has no use case"))?;
     let work = route(&call.incoming(), call.for_use_case()?)?;

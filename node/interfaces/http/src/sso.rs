@@ -42,5 +42,6 @@ pub(crate) async fn callback(request: HttpRequest) -> HttpResponse {
 async fn finish(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let body = secret_body(&request, &body, "`start`, `secret` and `response`")?;
     let work = app.run(|admin| async move { admin.team.finish_sign_on(body, SESSION_TTL).await });
-    session_response(&request, &app.admin, &work.await??.0)
+    let (token, _) = work.await??;
+    session_response(&request, &app.admin, &token)
 }

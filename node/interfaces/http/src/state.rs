@@ -30,8 +30,7 @@ pub(crate) type AnyResult = Box<dyn Any + Send>;
 
 /// Converts the panic of a spawned task into an error for the caller.
 pub(crate) fn task_failed(_: tokio::task::JoinError) -> Problem {
-    let detail = "the request failed unexpectedly: check the node's log";
-    Problem::new(Reason::Internal, detail)
+    Problem::new(Reason::Internal, "the request failed unexpectedly: check the node's log")
 }
 
 pub struct AppState {

@@ -35,7 +35,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/o/{token}/give", gift::page);
     routes.post("/o/{token}/recall", gift::recall);
     routes.get_and_post("/o/{token}/resell", resell::page);
-    routes.public("/e/{event}/resale", 1, offers::list);
+    routes.public("/e/{event}/resale", TtlSecs(1), offers::list);
     routes.get_and_post("/e/{event}/resale/{ticket}", offers::page);
     routes.get("/deal/{token}", deal::outcome);
 }
@@ -77,8 +77,8 @@ impl<'a> OrderChange<'a> {
     }
 
     /// Returns the path of one of the order's pages, without a language.
-    fn path(&self, rest: &str) -> String {
-        self.order.link.path(self.cx) + rest
+    fn path(&self, suffix: &str) -> String {
+        self.order.link.path(self.cx) + suffix
     }
 
     fn money(&self, amount: i64) -> String {
@@ -106,11 +106,11 @@ impl<'a> OrderChange<'a> {
     /// was given away.
     fn check_own(&self, places: &[u32]) -> Result<(), Error> {
         if places.is_empty() {
-            return Err(Error::Invalid(self.cx.t("after.select_one").into()));
+            return Err(self.cx.invalid("after.select_one"));
         }
         let mut tickets = places.iter().filter_map(|place| self.order.ticket(*place));
         if tickets.any(|ticket| ticket.is_given) {
-            return Err(Error::Invalid(self.cx.t("after.given_away").into()));
+            return Err(self.cx.invalid("after.given_away"));
         }
         Ok(())
     }
@@ -132,7 +132,6 @@ impl<'a> OrderChange<'a> {
         html! { ul.list { @for ticket in tickets { li { (ui::icon("ticket")) (self.label(ticket)) } } } }
     }
 
-    /// Renders the form that selects tickets, and the order's terms.
     async fn selection(&self, is_allowed: fn(&api::TicketActions) -> bool, question: &str, submit: &str) -> Markup {
         let cx = self.cx;
         let (order_id, zone) = (&self.order.link.order_id, &self.sale.event.time_zone);
@@ -169,15 +168,14 @@ impl<'a> OrderChange<'a> {
         let body = html! {
             h1 { (title) }
             (ui::event_header(cx, &at_ticket_time(&self.sale.event, &self.order.tickets)))
-            @if let Some(error) = &self.error { (ui::notice(Tone::Danger, error)) }
+            (ui::error_notice(self.error.as_deref()))
             (body)
-            p { a.button.quiet href=(cx.url(self.path(""))) { (ui::icon("left")) (cx.t("after.back")) } }
+            (ui::back_link(&cx.url(self.path("")), cx.t("after.back")))
         };
-        page.event(self.event_id).status(if self.error.is_some() { 422 } else { 200 }).show(body).await
+        page.event(self.event_id).rejected_if(self.error.is_some()).show(body).await
     }
 }
 
-/// Renders the amounts that are not zero, and their total.
 fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], label: &str, total: i64) -> Markup {
     html! {
         dl.totals {
@@ -189,15 +187,16 @@ fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], label: &str, total: i
     }
 }
 
-/// Reads an amount that the form's page had quoted.
 fn quoted_amount(cx: &Context, name: &str) -> Result<i64, Error> {
-    cx.value(name).parse().map_err(|_| Error::Invalid(cx.t("after.incomplete").into()))
+    cx.value(name).parse().map_err(|_| cx.invalid("after.incomplete"))
 }
 
 /// The form fields that identify the recipient of a ticket.
 struct Person<'a> {
     cx: &'a Context,
     offer: &'a api::SaleOffer,
+    /// Whether the recipient is the browser's own user. Only then is autofill enabled.
+    is_visitor: bool,
 }
 
 impl Person<'_> {
@@ -216,23 +215,16 @@ impl Person<'_> {
     fn contact(&self) -> Result<api::Contact, Error> {
         let cx = self.cx;
         if ["name", "email", "document"].iter().any(|field| self.problem(field).is_some()) {
-            return Err(Error::Invalid(cx.t("after.check_details").into()));
+            return Err(cx.invalid("after.check_details"));
         }
         let mail = sign_in::normalize_email(cx.value("email")).unwrap_or_default();
-        Ok(api::Contact {
-            name: cx.value("name").into(),
-            language: cx.reader_tag(),
-            subject: sign_in::subject_id(cx, &mail),
-            mail,
-            ..Default::default()
-        })
+        Ok(api::Contact { name: cx.value("name").into(), ..sign_in::contact(cx, &mail, String::new()) })
     }
 
-    /// Renders the fields. Autofill is enabled only if the recipient is the browser's own user.
-    fn fields(&self, is_own_user: bool) -> Markup {
+    fn fields(&self) -> Markup {
         let cx = self.cx;
         let field = |name: &str, label: &str| {
-            let purpose = if is_own_user && name != "document" { name } else { "off" };
+            let purpose = if self.is_visitor && name != "document" { name } else { "off" };
             Field::new(cx, name, label).required().autocomplete(purpose).error(self.problem(name))
         };
         html! {

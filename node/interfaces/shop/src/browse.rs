@@ -18,20 +18,18 @@ pub use self::status::Status;
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {
-    // A public page is the same for everybody, and is cached for the given number of seconds. A leading `^` means that
-    // the path has no language prefix.
-    routes.public("/", 10, home::page);
-    routes.public("/search", 10, search::page);
-    routes.public("/e/{event}", 5, event::page);
+    routes.public("/", TtlSecs(10), home::page);
+    routes.public("/search", TtlSecs(10), search::page);
+    routes.public("/e/{event}", TtlSecs(5), event::page);
     routes.get("/e/{event}/preview/{token}", event::preview);
-    routes.public("/e/{event}/event.ics", 5, calendar::event);
-    routes.public("/e/{event}/sale.ics", 5, calendar::sale_opening);
+    routes.public("/e/{event}/event.ics", TtlSecs(5), calendar::event);
+    routes.public("/e/{event}/sale.ics", TtlSecs(5), calendar::sale_opening);
     routes.get("/o/{token}/event.ics", calendar::order);
     routes.get("/e/{event}/remind", reminder::page);
     routes.post("/e/{event}/remind", reminder::submit);
-    routes.public("/embed", 10, embed::list);
-    routes.public("/embed/{event}", 5, embed::button);
-    routes.public("^/sitemap.xml", 10, search_engines::sitemap);
-    routes.public("^/robots.txt", 3600, search_engines::robots);
+    routes.public("/embed", TtlSecs(10), embed::list);
+    routes.public("/embed/{event}", TtlSecs(5), embed::button);
+    routes.public("^/sitemap.xml", TtlSecs(10), search_engines::sitemap);
+    routes.public("^/robots.txt", TtlSecs(3600), search_engines::robots);
     routes.get("^/pictures/{event}/{upload}", media::picture);
 }

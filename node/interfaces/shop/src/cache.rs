@@ -64,7 +64,6 @@ impl Cache {
         self.entries().by_key.contains_key(key)
     }
 
-    /// Makes a value expire within `ttl`.
     pub(crate) fn shorten(&self, key: &[u8], ttl: Duration) {
         if let Some(entry) = self.entries().by_key.get_mut(key) {
             entry.reload_at = entry.reload_at.min(Instant::now() + ttl);

@@ -31,7 +31,7 @@ mod status;
 mod summary;
 
 pub(crate) use add_ons::place_add_ons;
-pub(crate) use earlier::{RETURNS_MAX, held_seats};
+pub(crate) use earlier::{RESUBMISSIONS_MAX, held_seats};
 pub use earlier::{next_key, on_sale};
 pub use holding::{Selection, hold, place};
 pub(crate) use holding::{adopt, with_current_prices};
@@ -62,8 +62,8 @@ async fn show(cx: Context) -> Reply {
     render(&cx, &basket, &FormErrors::default()).await
 }
 
-/// Reads a basket's state. A buyer often comes back from the provider just before its webhook does, and a short wait then
-/// saves them the page that polls. That page's own requests do not wait.
+/// Reads a basket's state. A buyer often returns from the provider just before its webhook arrives, so a short wait
+/// spares them the polling page. That page's own requests do not wait.
 async fn read_after_return(cx: &Context, basket: &Basket) -> Result<State, Error> {
     let has_returned = cx.has("returned") && cx.header("sec-fetch-dest") != Some("empty");
     let is_awaited = |it: &api::Payment| it.state() == api::PaymentState::Awaiting;
@@ -128,15 +128,7 @@ async fn submit(cx: Context) -> Reply {
     };
     let next = match outcome {
         Ok(next) => next,
-        // Another tab, a double click or the hold's expiry got there first. The page shows the result.
-        Err(Error::Refused(refusal))
-            if state::is_hold_gone(&refusal)
-                || refusal.is("PAYMENT_OPEN")
-                || refusal.is("SEASON_UNDER_WAY")
-                || refusal.is("KEY_REUSED") =>
-        {
-            None
-        }
+        Err(Error::Refused(refusal)) if is_overtaken(&refusal) => None,
         // Come back to a link that has what the buyer typed.
         Err(Error::Refused(refusal)) if refusal.is(crate::sign_in::NEEDED) => {
             let back = cx.url(basket.path(&cx));
@@ -155,7 +147,12 @@ async fn submit(cx: Context) -> Reply {
     }
 }
 
-/// Shows an error at the part whose event has raised it, or else at the one for which a code was entered.
+/// Returns whether another tab, a double click or the hold's expiry got there first. The page then shows the result.
+fn is_overtaken(refusal: &Refusal) -> bool {
+    state::is_hold_gone(refusal) || refusal.is_any(&["PAYMENT_OPEN", "SEASON_UNDER_WAY", "KEY_REUSED"])
+}
+
+/// Shows an error at the part whose event caused it, or else at the part for which a code was entered.
 async fn report(cx: &Context, basket: &Basket, error: Error, problems: &mut FormErrors) -> Result<(), Error> {
     let has_refused =
         |part: &&Basket| matches!(&error, Error::Refused(it) if it.get("event_id") == part.id.event_id.to_string());
@@ -170,7 +167,7 @@ async fn report(cx: &Context, basket: &Basket, error: Error, problems: &mut Form
     }
 }
 
-/// Releases every part, the first one first, because that ends any payment.
+/// Releases the parts in order, because releasing the first ends any payment.
 async fn release(cx: &Context, basket: &Basket) -> Result<(), Error> {
     for part in basket.parts() {
         match part.id.release(cx).await {
@@ -192,7 +189,7 @@ async fn browse(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
     } else {
         ("organiser", held.sale.event.organiser.clone())
     };
-    cx.url(format!("/search?{}", serde_urlencoded::to_string([filter]).unwrap_or_default()))
+    cx.url(format!("/search?{}", encode_query([filter])))
 }
 
 /// Performs the posted action on a basket that still holds its seats. Returns the next URL, or `None` to stay on the
@@ -207,10 +204,10 @@ async fn perform_action(
     held.update(basket);
     // "withdraw" cancels a bank transfer, "switch" changes the payment method, and "choose" starts over with other
     // seats.
-    let has_moved = action == "withdraw"
+    let has_event_moved = action == "withdraw"
         && crate::terms::full_refund_until_ms(cx, basket.id.event_id, basket.id.hold_id()).await.is_some();
     match (action, &held.hold.open_payment) {
-        ("withdraw", Some(open)) if open.transfer.is_some() || has_moved => {
+        ("withdraw", Some(open)) if open.transfer.is_some() || has_event_moved => {
             pending::open_order(cx, basket, open).await?;
             basket.id.release(cx).await?;
         }
@@ -240,45 +237,54 @@ async fn perform_action(
                 *basket = kept;
             }
         }
-        (_, None) => {
-            // The form carries the total, and fingerprints of the tickets and terms that it showed. If any of them has
-            // changed, the buyer must review the basket before paying.
-            let is_current = cx.value("contents") == basket.fingerprint();
-            let has_new_conditions = action == "pay"
-                && !held.hold.is_event_cancelled
-                && cx.value("conditions") != summary::conditions(cx, basket, &held).await.1;
-            let held = if is_current { change::apply(cx, basket, held).await? } else { held };
-            // A voucher pays only for its own event, whose tickets then need a basket of their own.
-            if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
-                return Ok(Some(Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed"));
-            }
-            if matches!(action, "" | "update") {
-                cookie::update(cx, basket);
-            }
-            let added = basket.parts().zip(held.parts()).find(|(part, _)| part.field("add") == action);
-            if let Some((part, held)) = added {
-                return Ok(Some(change::picker_url(cx, basket, part, held)));
-            }
-            // No total is negative, so a missing one counts as changed.
-            let shown_total = cx.value("total").parse::<i64>().unwrap_or(-1);
-            let url = cx.url(basket.path(cx));
-            return match action {
-                "other-date" | "other-event" => Ok(Some(browse(cx, basket, &held).await)),
-                "pay" if shown_total != held.due() => Ok(Some(format!("{url}?was={shown_total}"))),
-                _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
-                "pay" if has_new_conditions && cx.value("wording") != summary::RELEASE => {
-                    Ok(Some(format!("{url}?note=updated")))
-                }
-                "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
-                "pay" => {
-                    let started = payment::start(cx, basket, &held, problems).await;
-                    let outcome = if problems.is_empty() { Outcome::from_result(&started) } else { Outcome::Refused };
-                    cx.metrics().count_step(Step::Payment, outcome);
-                    started
-                }
-                _ => Ok(None),
-            };
-        }
+        (_, None) => return submit_form(cx, basket, held, problems).await,
     }
     Ok(None)
+}
+
+/// Applies the checkout form's edits, and then adds tickets, browses or pays, as its button says.
+async fn submit_form(
+    cx: &Context,
+    basket: &mut Basket,
+    held: HeldBasket,
+    problems: &mut FormErrors,
+) -> Result<Option<String>, Error> {
+    let action = cx.value("do");
+    // The form carries the total, and fingerprints of the tickets and terms that it showed. If any of them has
+    // changed, the buyer must review the basket before paying.
+    let is_current = cx.value("contents") == basket.fingerprint();
+    let has_new_conditions = action == "pay"
+        && !held.hold.is_event_cancelled
+        && cx.value("conditions") != summary::conditions(cx, basket, &held).await.fingerprint;
+    let held = if is_current { change::apply(cx, basket, held).await? } else { held };
+    // A voucher pays only for its own event, whose tickets then need a basket of their own.
+    if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
+        return Ok(Some(Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed"));
+    }
+    if matches!(action, "" | "update") {
+        cookie::update(cx, basket);
+    }
+    let added = basket.parts().zip(held.parts()).find(|(part, _)| part.field("add") == action);
+    if let Some((part, held)) = added {
+        return Ok(Some(change::picker_url(cx, basket, part, held)));
+    }
+    // No total is negative, so a missing one counts as changed.
+    let shown_total = cx.value("total").parse::<i64>().unwrap_or(-1);
+    let url = cx.url(basket.path(cx));
+    match action {
+        "other-date" | "other-event" => Ok(Some(browse(cx, basket, &held).await)),
+        "pay" if shown_total != held.due() => Ok(Some(format!("{url}?was={shown_total}"))),
+        _ if !is_current => Ok(Some(format!("{url}?note=changed"))),
+        "pay" if has_new_conditions && cx.value("wording") != summary::RELEASE => {
+            Ok(Some(format!("{url}?note=updated")))
+        }
+        "pay" if has_new_conditions => Ok(Some(format!("{url}?note=conditions"))),
+        "pay" => {
+            let started = payment::start(cx, basket, &held, problems).await;
+            let outcome = if problems.is_empty() { Outcome::from_result(&started) } else { Outcome::Refused };
+            cx.metrics().count_step(Step::Payment, outcome);
+            started
+        }
+        _ => Ok(None),
+    }
 }

@@ -1,4 +1,4 @@
-//! Consent to an organiser's marketing: the box at checkout, and the pages that confirm, list and withdraw it.
+//! Consent to an organiser's marketing: the checkbox at checkout, and the pages that confirm, list and withdraw it.
 //!
 //! A GET changes nothing, because link scanners open every link in an email.
 
@@ -20,6 +20,7 @@ const WITHDRAWALS: Limit = Limit::new("withdrawals", 600, Duration::from_secs(60
 const SLOW_PAUSE: Duration = Duration::from_millis(50);
 const SLOW_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// Admits a few of the withdrawals over the limit at a time.
 struct SlowLane(Semaphore);
 
 impl Default for SlowLane {
@@ -35,7 +36,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/orders/subscriptions", list);
 }
 
-/// Renders the box. Its value is its sealed wording, so the record has exactly what the buyer read.
+/// Renders the checkbox. Its value is its sealed wording, so the record has exactly what the buyer read.
 /// `ticked_for` is the organiser for which the buyer has ticked it earlier in this purchase.
 pub(crate) async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>) -> Markup {
     let profile = cx.profile(sale.event.event_id, cx.language()).await;
@@ -45,7 +46,7 @@ pub(crate) async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>
     let name = String::from_iter(profile.name.chars().take(NAME_CHARS_MAX));
     let wording = cx.tf("consent.wording", &[("organiser", &name)]).replace(onsale_units::text::is_forbidden, " ");
     let organiser = sale.event.organiser.as_str();
-    let value = cx.seal(FIELD, &(organiser, &wording), u64::MAX);
+    let value = cx.seal(FIELD, &(organiser, &wording));
     html! {
         label.check {
             input type="checkbox" name=(FIELD) value=(value) checked[ticked_for == Some(organiser)];
@@ -54,7 +55,6 @@ pub(crate) async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>
     }
 }
 
-/// Reads the box of the posted form.
 pub fn posted(cx: &Context) -> Option<api::OptIn> {
     let (organiser, wording) = cx.unseal::<(String, String)>(FIELD, cx.value(FIELD)).ok()?;
     cx.is_post().then_some(api::OptIn { organiser, wording })
@@ -63,19 +63,14 @@ pub fn posted(cx: &Context) -> Option<api::OptIn> {
 async fn confirm(cx: Context) -> Reply {
     let request = api::ConfirmConsentRequest { token: cx.param("token").into(), dry_run: !cx.is_post() };
     let consent = cx.call(request).await?.consent.ok_or(Error::BadLink)?;
-    let (topic, rest) = match consent.state() {
-        ConsentState::Unconfirmed => (
-            "confirm",
-            html! {
-                div.card { p { (consent.wording) } (button(&cx, cx.t("consent.confirm.button"))) }
-            },
-        ),
-        ConsentState::Active => {
-            ("active", html! { p { a href=(withdrawal_url(&cx, &consent)) { (cx.t("consent.withdraw.title")) } } })
-        }
+    let confirmation = html! { div.card { p { (consent.wording) } (button(&cx, cx.t("consent.confirm.button"))) } };
+    let withdrawal = html! { p { a href=(withdrawal_url(&cx, &consent)) { (cx.t("consent.withdraw.title")) } } };
+    let (topic, actions) = match consent.state() {
+        ConsentState::Unconfirmed => ("confirm", confirmation),
+        ConsentState::Active => ("active", withdrawal),
         ConsentState::Ended | ConsentState::Unspecified => ("ended", html! {}),
     };
-    show(&cx, &consent, topic, rest).await
+    show(&cx, &consent, topic, actions).await
 }
 
 async fn call_withdraw(cx: &Context) -> Result<api::Consent, Error> {
@@ -120,7 +115,7 @@ async fn list(cx: Context) -> Reply {
                 form method="post" action=(withdrawal_url(&cx, consent)) { button.button { (cx.t("consent.withdraw.title")) } }
             }
         }
-        p { a.button.quiet href=(cx.url("/orders")) { (ui::icon("left")) (cx.t("orders.title")) } }
+        (ui::back_link(&cx.url("/orders"), cx.t("orders.title")))
     };
     Page::new(&cx, title).narrow().show(body).await
 }
@@ -134,9 +129,9 @@ fn button(cx: &Context, label: &str) -> Markup {
     html! { form method="post" action=(cx.path()) { button.button.primary { (label) } } }
 }
 
-async fn show(cx: &Context, consent: &api::Consent, topic: &str, rest: Markup) -> Reply {
+async fn show(cx: &Context, consent: &api::Consent, topic: &str, actions: Markup) -> Reply {
     let title = cx.t(&format!("consent.{topic}.title"));
     let text = cx.tf(&format!("consent.{topic}.text"), &[("organiser", &consent.organiser_name)]);
-    let body = html! { h1 { (title) } p.lead { (text) } (rest) };
+    let body = html! { h1 { (title) } p.lead { (text) } (actions) };
     Page::new(cx, title).event(consent.event_id).narrow().show(body).await
 }

@@ -94,7 +94,6 @@ impl Context {
         self.request.uri.query().unwrap_or_default()
     }
 
-    /// Returns the path and the query.
     pub fn target(&self) -> &str {
         let target = self.request.uri.path_and_query();
         target.map_or("/", |target| target.as_str())
@@ -132,11 +131,14 @@ impl Context {
         }
     }
 
+    pub fn event_url(&self, event_id: u64) -> String {
+        self.url(format!("/e/{event_id}"))
+    }
+
     pub(crate) fn absolute_url(&self, path: impl AsRef<str>) -> String {
         format!("{}{}", self.origin(), self.url(path))
     }
 
-    /// Redirects to a path in the same language.
     pub fn redirect(&self, path: impl AsRef<str>) -> Reply {
         Ok(Response::redirect(&self.url(path)))
     }
@@ -166,8 +168,17 @@ impl Context {
         self.language().locale().plural(key, n.try_into().unwrap_or(0), &[])
     }
 
-    /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
-    pub(crate) fn seal<T: Serialize + ?Sized>(&self, purpose: &str, value: &T, expires_at_ms: u64) -> String {
+    /// Returns the error for bad input, with a translated message.
+    pub(crate) fn invalid(&self, key: &str) -> Error {
+        Error::Invalid(self.t(key).into())
+    }
+
+    /// Encrypts and authenticates a value as a URL-safe token that never expires. Equal arguments give equal tokens.
+    pub(crate) fn seal<T: Serialize + ?Sized>(&self, purpose: &str, value: &T) -> String {
+        self.seal_until(purpose, value, u64::MAX)
+    }
+
+    pub(crate) fn seal_until<T: Serialize + ?Sized>(&self, purpose: &str, value: &T, expires_at_ms: u64) -> String {
         lock(&self.request.tokens).seal(self.keys(), purpose, value, expires_at_ms)
     }
 
@@ -195,7 +206,7 @@ impl Context {
         std::str::from_utf8(value).ok()
     }
 
-    /// Sets a cookie to a URL-safe value. Without a lifetime it lasts for the session, and a lifetime of zero deletes it.
+    /// Sets a cookie to a URL-safe value. Without a lifetime it lasts for the session.
     pub fn set_cookie(&self, name: &str, value: &str, lifetime: Option<Duration>) {
         let mut cookie = String::with_capacity(name.len() + value.len() + 80);
         cookie.extend([self.cookie_prefix(), name, "=", value]);
@@ -209,7 +220,19 @@ impl Context {
         lock(&self.request.new_cookies).push(cookie);
     }
 
-    /// Takes the values of the response's `Set-Cookie` headers.
+    pub fn delete_cookie(&self, name: &str) {
+        self.set_cookie(name, "", Some(Duration::ZERO));
+    }
+
+    /// Seals a value into a session cookie.
+    pub fn set_sealed_cookie(&self, name: &str, value: &impl Serialize) {
+        self.set_cookie(name, &self.seal(name, value), None);
+    }
+
+    pub fn sealed_cookie<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
+        self.unseal(name, self.cookie(name)?).ok()
+    }
+
     pub(crate) fn take_new_cookies(&self) -> Vec<String> {
         std::mem::take(&mut *lock(&self.request.new_cookies))
     }

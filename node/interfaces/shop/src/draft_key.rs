@@ -1,5 +1,5 @@
-//! The key that opens a hidden event's legal and sign-in pages on any device, and nothing else. Buyers' pages link with
-//! it.
+//! A key that opens a hidden event's legal and sign-in pages on any device, and nothing else. The links on buyers'
+//! pages carry it in the parameter `key`.
 
 use crate::context::Context;
 

@@ -1,5 +1,5 @@
-//! Shows a node's rehearsal how its request arrived behind the proxies. The node proves that it has this shop's secret
-//! with a preview link for event 0, which does not exist.
+//! Reports how a request arrived behind the proxies, for the rehearsal with which a node tests its public setup. The
+//! node proves that it has this shop's secret with a preview link for event 0, which does not exist.
 
 use serde_json::json;
 

@@ -55,7 +55,10 @@ impl Refusal {
         self.reason == reason
     }
 
-    /// Returns a value of the metadata, or an empty string.
+    pub fn is_any(&self, reasons: &[&str]) -> bool {
+        reasons.contains(&self.reason.as_str())
+    }
+
     pub fn get(&self, name: &str) -> &str {
         self.metadata.get(name).map_or("", String::as_str)
     }
@@ -78,7 +81,7 @@ impl Refusal {
             "SHUTTING_DOWN",
             "UNKNOWN_OUTCOME",
         ];
-        REASONS.contains(&self.reason.as_str()) || self.reason.starts_with("API_KEY_")
+        self.is_any(&REASONS) || self.reason.starts_with("API_KEY_")
     }
 }
 

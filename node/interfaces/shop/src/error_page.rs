@@ -40,7 +40,6 @@ impl Context {
     }
 }
 
-/// Renders the page for an error that no handler has dealt with.
 pub async fn show(cx: &Context, error: Error) -> Response {
     let (status, name, message) = match error {
         Error::TooMany(wait) => return try_again(cx, 429, &wait_message(cx, wait), wait).await,
@@ -68,7 +67,6 @@ pub async fn show(cx: &Context, error: Error) -> Response {
     render(cx, status, title, &message, navigation(cx)).await
 }
 
-/// Renders the page for a form that was too large or did not arrive.
 pub async fn unreadable(cx: &Context, status: u16) -> Response {
     let message = if status == 413 { cx.t("core.error.too_large") } else { cx.t("core.error.incomplete") };
     let title = cx.t("core.error.refused.title");
@@ -78,7 +76,7 @@ pub async fn unreadable(cx: &Context, status: u16) -> Response {
 /// Returns the sign-in prompt, which leads back to this page. A form keeps its choices, unless they are personal.
 fn sign_in_url(cx: &Context) -> String {
     let next = if cx.is_post() && !cx.has("email") {
-        format!("{}?{}", cx.path(), serde_urlencoded::to_string(cx.fields()).unwrap_or_default())
+        format!("{}?{}", cx.path(), encode_query(cx.fields()))
     } else {
         cx.target().to_owned()
     };

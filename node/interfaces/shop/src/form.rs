@@ -24,7 +24,6 @@ struct FormToken {
 }
 
 impl Request {
-    /// Reads the fields from a posted body and the query.
     pub(crate) fn read_fields(&mut self, body: &[u8]) {
         let mut fields = parse(body);
         let mut query = parse(self.uri.query().unwrap_or_default().as_bytes());
@@ -41,6 +40,10 @@ impl Request {
     }
 }
 
+pub fn encode_query(parameters: impl Serialize) -> String {
+    serde_urlencoded::to_string(parameters).unwrap_or_default()
+}
+
 /// Trims the values, and drops their control characters except for line feeds.
 fn parse(encoded: &[u8]) -> Vec<(String, String)> {
     let mut fields: Vec<(String, String)> = serde_urlencoded::from_bytes(encoded).unwrap_or_default();
@@ -55,12 +58,10 @@ fn parse(encoded: &[u8]) -> Vec<(String, String)> {
 }
 
 impl Context {
-    /// Returns the posted fields, then the query parameters with other names.
     pub fn fields(&self) -> &[(String, String)] {
         &self.request().fields
     }
 
-    /// Returns the first value of a field, or an empty string.
     pub fn value(&self, name: &str) -> &str {
         let found = self.fields().iter().find(|(it, _)| it == name);
         found.map_or("", |(_, value)| value)
@@ -84,7 +85,6 @@ impl Context {
         parse_amount(&with_decimal_point(self.value(name), self.language()), decimals as usize)
     }
 
-    /// Renders a form that posts to `action`.
     pub fn form(&self, action: impl AsRef<str>, body: Markup) -> Markup {
         html! { form.stack method="post" action=(action.as_ref()) { (self.form_key()) (body) } }
     }
@@ -104,7 +104,7 @@ impl Context {
 
     /// Returns an idempotency key, which is the same whenever this form is posted with this content.
     pub fn idempotency_key(&self, label: &str) -> Bytes {
-        let content = serde_urlencoded::to_string(self.fields()).unwrap_or_default();
+        let content = encode_query(self.fields());
         self.derive_key(self.posted_key(), &format!("{} {content} {label}", self.path()))
     }
 
@@ -130,7 +130,7 @@ impl Context {
         *self.request().buyer.get_or_init(|| {
             let existing = self.buyer_cookie().or_else(|| Some(self.posted_token()?.buyer));
             let buyer = existing.unwrap_or_else(random);
-            let token = self.seal("buyer", &buyer, u64::MAX);
+            let token = self.seal("buyer", &buyer);
             self.set_cookie(BUYER_COOKIE, &token, Some(BUYER_LIFETIME));
             buyer
         })
@@ -143,7 +143,7 @@ impl Context {
 
     fn key_field(&self, key: &[u8]) -> Markup {
         let token = FormToken { key: key.to_vec(), buyer: self.buyer() };
-        html! { input type="hidden" name=(KEY_FIELD) value=(self.seal("form", &token, u64::MAX)); }
+        html! { input type="hidden" name=(KEY_FIELD) value=(self.seal("form", &token)); }
     }
 
     fn posted_token(&self) -> Option<FormToken> {
@@ -160,12 +160,7 @@ impl Context {
 
 /// Converts what a Chinese keyboard types to ASCII.
 fn half_width(text: &str) -> String {
-    let convert = |character: char| match character {
-        '！'..='～' => char::from((u32::from(character) - 0xfee0) as u8),
-        '。' => '.',
-        other => other,
-    };
-    text.chars().map(convert).collect()
+    text.chars().map(|character| if character == '。' { '.' } else { half_width_char(character) }).collect()
 }
 
 /// Accepts a point or a comma before the decimals, and separators between groups of three digits.
@@ -197,6 +192,14 @@ fn with_decimal_point(text: &str, language: crate::language::Language) -> String
         ',' if has_comma => '.',
         other => other,
     }))
+}
+
+/// Reads the full-width forms of East Asian keyboards as ASCII.
+pub(crate) fn half_width_char(c: char) -> char {
+    match c {
+        '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(c) - 0xfee0) as u8),
+        _ => c,
+    }
 }
 
 #[cfg(test)]

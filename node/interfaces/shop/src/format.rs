@@ -39,6 +39,11 @@ impl Context {
         self.instant(DateStyle::Medium, ms, zone)
     }
 
+    /// Translates a text, and fills its `$time` with a date and time.
+    pub(crate) fn tf_time(&self, key: &str, ms: impl TryInto<i64>, zone: &str) -> String {
+        self.tf(key, &[("time", &self.date_time(ms, zone))])
+    }
+
     pub fn day(&self, date: jiff::civil::Date) -> String {
         self.day_as(DateStyle::Day, date)
     }
@@ -64,7 +69,6 @@ impl Context {
         }
     }
 
-    /// Returns an event's venue and city.
     pub(crate) fn venue_and_city(&self, event: &api::Event) -> String {
         let city = event.listing.as_ref().map_or("", |listing| &listing.city);
         let mut parts = vec![self.name(event, &event.venue), self.name(event, city)];
@@ -75,19 +79,15 @@ impl Context {
 
     pub fn title<'a>(&self, event: &'a api::Event) -> &'a str {
         let titles = texts(event).map(|it| (it.language.as_str(), it.title.as_str()));
-        let own = names::in_language(titles.clone(), &self.reader_tag());
-        own.or_else(|| names::in_language(titles.clone(), self.language().code()))
-            .or_else(|| names::in_language(titles, "en"))
-            .unwrap_or(&event.name)
+        self.in_own_language(titles.clone()).or_else(|| names::in_language(titles, "en")).unwrap_or(&event.name)
     }
 
     /// Returns the description in the buyer's language, else in English, else in any language.
     pub fn description<'a>(&self, event: &'a api::Event) -> &'a str {
         let all = texts(event).map(|it| (it.language.as_str(), it.description.as_str()));
-        names::in_language(all.clone(), &self.reader_tag())
-            .or_else(|| names::in_language(all.clone(), self.language().code()))
+        self.in_own_language(all.clone())
             .or_else(|| names::in_language(all.clone(), "en"))
-            .or_else(|| all.map(|it| it.1).find(|text| !text.is_empty()))
+            .or_else(|| all.map(|(_, text)| text).find(|text| !text.is_empty()))
             .unwrap_or_default()
     }
 
@@ -102,9 +102,13 @@ impl Context {
             let listed = text.names.iter().find(|it| it.name.to_lowercase() == wanted)?;
             Some((text.language.as_str(), listed.text.as_str()))
         });
-        names::in_language(listed.clone(), &self.reader_tag())
-            .or_else(|| names::in_language(listed, self.language().code()))
-            .unwrap_or(raw)
+        self.in_own_language(listed).unwrap_or(raw)
+    }
+
+    /// Picks from pairs of a language and a text: the reader's regional variant, or else the page's language.
+    fn in_own_language<'a>(&self, texts: impl Iterator<Item = (&'a str, &'a str)> + Clone) -> Option<&'a str> {
+        let regional = names::in_language(texts.clone(), &self.reader_tag());
+        regional.or_else(|| names::in_language(texts, self.language().code()))
     }
 
     /// Names a ticket type. `names` are the price list's, by language.
@@ -114,7 +118,7 @@ impl Context {
         id: &str,
         names: impl IntoIterator<Item = (&'a String, &'a String)>,
     ) -> String {
-        let names = Vec::from_iter(names.into_iter().map(|it| (it.0.as_str(), it.1.as_str())));
+        let names = Vec::from_iter(names.into_iter().map(|(language, name)| (language.as_str(), name.as_str())));
         let translate = |id: &str| self.name(event, id).to_owned();
         self.language().locale().ticket_type(&self.reader_tag(), id, &names, &translate)
     }

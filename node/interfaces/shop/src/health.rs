@@ -58,7 +58,6 @@ impl Problem {
         }
     }
 
-    /// Returns the body of a failed health check.
     pub fn text(self) -> String {
         format!("{}: {}\n", self.name, self.advice)
     }

@@ -24,8 +24,6 @@ use crate::total;
 
 /// The parameters that choose a trip or a time slot.
 const CHOICE_PARAMS: [&str; 4] = ["from", "to", "day", "slot"];
-/// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
-const ROUNDING: i64 = 2;
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/places", page);
@@ -33,7 +31,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
     routes.post("/e/{event}/season", |cx| with_current_prices(cx, season::page));
-    routes.public("^/season-seats/{event}", 1, season::map::seats_file);
+    routes.public("^/season-seats/{event}", TtlSecs(1), season::map::seats_file);
     routes.get_and_post("/e/{event}/renew/{code}", season::renewal::page);
 }
 
@@ -64,39 +62,39 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 /// Shows the picker. When its form is posted, holds the chosen tickets and redirects to the checkout.
 async fn page(cx: Context) -> Reply {
     let event_id = crate::offer::from_path(&cx).await?.event.event_id;
-    let mut visit = match PickerRequest::load(&cx, event_id).await? {
-        Ok(visit) => visit,
+    let mut picker = match PickerRequest::load(&cx, event_id).await? {
+        Ok(picker) => picker,
         Err(path) => return Ok(Response::redirect(&path)),
     };
-    visit.sale = crate::checkout::on_sale(&cx, Arc::clone(&visit.sale)).await?;
-    visit.is_open &= !visit.sale.is_closed_to_viewer();
+    picker.sale = crate::checkout::on_sale(&cx, Arc::clone(&picker.sale)).await?;
+    picker.is_open &= !picker.sale.is_closed_to_viewer();
     // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
-        let fields = (cx.fields().iter()).map(|(name, value)| (name.as_str(), value.as_str()));
+        let fields = cx.fields().iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let params =
             fields.filter(|(name, _)| name.starts_with("n.") || CHOICE_PARAMS.contains(name) || *name == "wheelchair");
-        return Ok(Response::redirect(&visit.url("places", &Vec::from_iter(params))));
+        return Ok(Response::redirect(&picker.url("places", &Vec::from_iter(params))));
     }
     // List the products of the chosen time slot or trip.
-    let mut inventory = visit::inventory(&cx, &visit.sale, None).await?;
+    let mut inventory = visit::inventory(&cx, &picker.sale, None).await?;
     let trip = trips::chosen(&cx, &inventory);
     let (chooser, mut products) = if inventory.stops.is_empty() {
-        let (calendar, slot) = slots::calendar(&visit, &inventory);
-        (calendar, products::list(&visit, &inventory, slot))
+        let (calendar, slot) = slots::calendar(&picker, &inventory);
+        (calendar, products::list(&picker, &inventory, slot))
     } else if let Some(trip) = &trip {
-        inventory = visit::inventory(&cx, &visit.sale, Some(trip.clone())).await?;
-        let mut products = products::list(&visit, &inventory, None);
-        quotes::set_fares(&visit, trip, &mut products).await;
-        (trips::chooser(&visit, &inventory), products)
+        inventory = visit::inventory(&cx, &picker.sale, Some(trip.clone())).await?;
+        let mut products = products::list(&picker, &inventory, None);
+        quotes::set_fares(&picker, trip, &mut products).await;
+        (trips::chooser(&picker, &inventory), products)
     } else {
-        (trips::chooser(&visit, &inventory), Vec::new())
+        (trips::chooser(&picker, &inventory), Vec::new())
     };
     // A promo code can add ticket types, and a group invitation can remove some.
-    let codes = visit.codes().len();
+    let codes = picker.codes().len();
     let unlock = async {
-        let result = quotes::unlock(&visit, trip.clone(), &mut products).await;
+        let result = quotes::unlock(&picker, trip.clone(), &mut products).await;
         if let Err(error) = &result
-            && visit.accept_referral(error).await
+            && picker.accept_referral(error).await
         {
             return Ok(false);
         }
@@ -105,51 +103,52 @@ async fn page(cx: Context) -> Reply {
     let (has_code, mut problem) = match limit_code_attempts(&cx, codes, Box::pin(unlock)).await {
         Ok(is_accepted) => (is_accepted, None),
         Err(error) if total::is_requested(&cx) => {
-            return total::reply(&cx, &visit.sale, Err(error)).await;
+            return total::reply(&cx, &picker.sale, Err(error)).await;
         }
-        Err(error) => (false, Some(visit.problem(error, None)?)),
+        Err(error) => (false, Some(picker.problem(error, None)?)),
     };
     groups::restrict(&cx, &inventory, &mut products);
     let has_products = !products.is_empty();
     products.retain(|product| !product.prices.is_empty());
     if total::is_requested(&cx) {
-        let selection = products::lines(&cx, &products).map(|lines| Selection { lines, trip, ..visit.selection(None) });
-        return total::reply(&cx, &visit.sale, selection).await;
+        let selection =
+            products::lines(&cx, &products).map(|lines| Selection { lines, trip, ..picker.selection(None) });
+        return total::reply(&cx, &picker.sale, selection).await;
     }
     if cx.is_post() && problem.is_none() {
         let shown_total = total::shown(&cx).or_else(|| products::shown_total(&cx));
-        match hold(&visit, &products, trip, shown_total).await {
+        match hold(&picker, &products, trip, shown_total).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
-            Err(error) => problem = Some(visit.problem(error, shown_total)?),
+            Err(error) => problem = Some(picker.problem(error, shown_total)?),
         }
     }
     // Nothing was held, so render the page, with the problem if there is one.
-    let group = groups::explain(&visit, &inventory).await;
-    let links = links(&visit, &inventory).await;
+    let group = groups::explain(&picker, &inventory).await;
+    let links = links(&picker, &inventory).await;
     let body = html! {
         @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
-        @if visit.is_referred { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
+        @if picker.is_referred { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
         (group)
         @if cx.value("group").is_empty() { (links) }
         (chooser)
-        @if has_products { (form(&visit, &products, problem.as_ref())) }
-        (trips::timetable(&visit, &inventory))
+        @if has_products { (form(&picker, &products, problem.as_ref())) }
+        (trips::timetable(&picker, &inventory))
     };
-    let header = ui::event_header(&cx, &visit.sale.event);
-    let header = html! { (header) (crate::members::notices(&cx, &visit.sale)) };
-    let is_sold_out = visit.is_open && visit.sale.offer.tickets == 0 && inventory.stops.is_empty();
+    let header = ui::event_header(&cx, &picker.sale.event);
+    let header = html! { (header) (crate::members::notices(&cx, &picker.sale)) };
+    let is_sold_out = picker.is_open && picker.sale.offer.tickets == 0 && inventory.stops.is_empty();
     let title = if is_sold_out && products.iter().map(|product| product.left).max() == Some(0) {
         "seats.none_left"
-    } else if visit.sale.offer.sells_gift_cards {
+    } else if picker.sale.offer.sells_gift_cards {
         "gift_card.choose"
     } else {
         "kinds.title"
     };
-    visit.show(header, cx.t(title), problem, body).await
+    picker.show(header, cx.t(title), problem, body).await
 }
 
-fn form(visit: &PickerRequest, products: &[Product], problem: Option<&Problem>) -> Markup {
-    let (cx, offer) = (&visit.cx, &visit.sale.offer);
+fn form(picker: &PickerRequest, products: &[Product], problem: Option<&Problem>) -> Markup {
+    let (cx, offer) = (&picker.cx, &picker.sale.offer);
     let order_fee = products
         .iter()
         .flat_map(|product| &product.prices)
@@ -157,57 +156,53 @@ fn form(visit: &PickerRequest, products: &[Product], problem: Option<&Problem>) 
         .map(|price| price.order_fees)
         .max();
     let total = html! {
-        (ui::running_total(cx, visit.tickets_max, true))
+        (ui::running_total(cx, picker.tickets_max, true))
         script type="module" src=(crate::assets::url("kinds.js")) {}
     };
     let body = html! {
-        (visit.hidden_fields(&CHOICE_PARAMS))
+        (picker.hidden_fields(&CHOICE_PARAMS))
         @if products.is_empty() {
             p { @if offer.takes_codes { (cx.t("kinds.code_required")) } @else { (cx.t("seats.none_left")) } }
         }
-        (products::cards(visit, products))
+        (products::cards(picker, products))
         @if let Some(fee) = order_fee {
             p.small.muted {
                 (cx.t("offer.all_in"))
-                @if fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &visit.money(fee))])) }
+                @if fee > 0 { " " (cx.tf("offer.order_fee", &[("fee", &picker.money(fee))])) }
             }
         }
-        (visit.code_field(products.is_empty()))
-        @if products.iter().any(|product| product.left > 0) || cx.is_post() { (visit.submit_bar(problem, total)) }
+        (picker.code_field(products.is_empty()))
+        @if products.iter().any(|product| product.left > 0) || cx.is_post() { (picker.submit_bar(problem, total)) }
     };
-    cx.form(visit.url("places", &[]), body)
+    cx.form(picker.url("places", &[]), body)
 }
 
-/// Links to the other ways of getting tickets.
-async fn links(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
-    let (cx, offer) = (&visit.cx, &visit.sale.offer);
-    let request = api::ListOffersRequest { event_id: visit.event_id(), ..Default::default() };
-    let max_age_s = 5;
-    let resale = cx.cached(request, max_age_s).await;
-    let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
-    let can_wait = offer.tickets == 0 && offer.next_batch_ms == 0 && visit.sale.event.waiting_room.is_none();
+async fn links(picker: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
+    let (cx, offer) = (&picker.cx, &picker.sale.offer);
+    let has_resale = crate::offer::has_resale_offers(cx, picker.event_id(), TtlSecs(5)).await;
+    let can_wait = offer.tickets == 0 && offer.next_batch_ms == 0 && picker.sale.event.waiting_room.is_none();
     let has_map = has_map(offer, inventory) && offer.tickets > 0;
     html! {
         @if can_wait || has_map || has_resale {
             div.row {
-                @if can_wait { a.button.primary href=(visit.url("waitlist", &[])) { (cx.t("seats.waitlist")) } }
-                @if has_map { a.button href=(visit.url("tickets", &[("view", "map")])) { (cx.t("kinds.map_link")) } }
-                @if has_resale { a.button href=(visit.url("resale", &[])) { (cx.t("seats.resale")) } }
+                @if can_wait { a.button.primary href=(picker.url("waitlist", &[])) { (cx.t("seats.waitlist")) } }
+                @if has_map { a.button href=(picker.url("tickets", &[("view", "map")])) { (cx.t("kinds.map_link")) } }
+                @if has_resale { a.button href=(picker.url("resale", &[])) { (cx.t("seats.resale")) } }
             }
         }
     }
 }
 
 async fn hold(
-    visit: &PickerRequest,
+    picker: &PickerRequest,
     products: &[Product],
     trip: Option<api::Trip>,
     shown_total: Option<i64>,
 ) -> Result<String, Error> {
-    let lines = products::lines(&visit.cx, products)?;
+    let lines = products::lines(&picker.cx, products)?;
     let by_type = lines.iter().flat_map(|line| &line.tickets);
     let tickets: i64 = by_type.map(|it| i64::from(it.count)).sum();
-    let total_max = shown_total.map(|shown| shown.saturating_add(ROUNDING * (tickets - 1)));
-    let selection = Selection { lines, trip, ..visit.selection(total_max) };
-    place(&visit.cx, selection).await.map_err(|error| products::explain_shortage(&visit.cx, products, error))
+    let total_max = shown_total.map(|shown| shown.saturating_add(total::rounding_tolerance(tickets)));
+    let selection = Selection { lines, trip, ..picker.selection(total_max) };
+    place(&picker.cx, selection).await.map_err(|error| products::explain_shortage(&picker.cx, products, error))
 }

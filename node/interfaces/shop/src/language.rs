@@ -74,17 +74,17 @@ impl Language {
     /// Returns the tag in which to write to somebody who reads a page in this language. Their browser adds the region,
     /// or names a language that they prefer and that only the emails have.
     pub fn reader_tag(self, header: &str) -> String {
-        let mut may_differ = true;
+        let mut is_first_choice = true;
         for tag in by_preference(header) {
             let Some(closest) = languages().closest(tag) else {
                 continue;
             };
-            if (closest == self.0 || (may_differ && !closest.is_translated()))
+            if (closest == self.0 || (is_first_choice && !closest.is_translated()))
                 && let Some(tag) = canonical_tag(tag).filter(|it| it.len() <= TAG_BYTES_MAX)
             {
                 return tag;
             }
-            may_differ = false;
+            is_first_choice = false;
         }
         self.code().to_owned()
     }
@@ -122,8 +122,8 @@ fn primary(tag: &str) -> &str {
 }
 
 fn by_preference(header: &str) -> impl Iterator<Item = &str> {
-    let mut tags: Vec<_> = weighted(header).take(32).filter(|it| it.1 > 0.0).collect();
-    tags.sort_by(|a, b| b.1.total_cmp(&a.1));
+    let mut tags: Vec<_> = weighted(header).take(32).filter(|(_, weight)| *weight > 0.0).collect();
+    tags.sort_by(|(_, a), (_, b)| b.total_cmp(a));
     tags.into_iter().map(|(tag, _)| tag)
 }
 
@@ -151,7 +151,7 @@ mod tests {
         }
         let source = std::fs::read_to_string(path).unwrap();
         let mut keys = Vec::new();
-        for method in ["t", "tf", "tn"] {
+        for method in ["t", "tf", "tn", "tf_time", "invalid"] {
             for call in source.split(&format!(".{method}(")).skip(1) {
                 let literal = call.trim_start().strip_prefix('"').and_then(|rest| rest.split('"').next());
                 keys.extend(literal.map(str::to_owned));

@@ -4,7 +4,7 @@ use crate::page::LEGAL_PAGES;
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {
-    routes.public("/legal/{page}", 10, show);
+    routes.public("/legal/{page}", TtlSecs(10), show);
 }
 
 async fn show(cx: Context) -> Reply {
@@ -17,7 +17,7 @@ async fn show(cx: Context) -> Reply {
         return Err(Error::NotFound);
     }
     let request = api::GetProfileRequest { event_id, language: cx.language().code().into() };
-    let profile = cx.cached(request, 5).await?;
+    let profile = cx.cached(request, TtlSecs(5)).await?;
     let text = match page {
         "terms" => profile.terms.as_str(),
         "privacy" => profile.privacy.as_str(),
@@ -44,10 +44,10 @@ fn seller(cx: &Context, profile: &api::GetProfileResponse) -> Markup {
             ul.facts {
                 @if !profile.address.is_empty() { li { (ui::icon("pin")) (ui::paragraphs(&profile.address)) } }
                 @if !profile.email.is_empty() { li { (ui::icon("mail")) a href={ "mailto:" (profile.email) } { (profile.email) } } }
-                @if !profile.phone.is_empty() { li { (ui::icon("phone")) span { (profile.phone) } } }
+                @if !profile.phone.is_empty() { (ui::fact("phone", &profile.phone)) }
                 @if profile.website.starts_with("http") { li { (ui::icon("globe")) a href=(profile.website) { (profile.website) } } }
                 @if !profile.vat_number.is_empty() {
-                    li { (ui::icon("info")) span { (cx.tf("core.legal.vat_number", &[("number", &profile.vat_number)])) } }
+                    (ui::fact("info", cx.tf("core.legal.vat_number", &[("number", &profile.vat_number)])))
                 }
             }
         }

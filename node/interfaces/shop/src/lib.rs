@@ -80,7 +80,6 @@ pub use server::Server;
 pub use shop::HostClock;
 pub use starting::StartupState;
 
-/// Adds the routes of every page.
 fn all_routes(routes: &mut routes::Routes) {
     after_sale::routes(routes);
     browse::routes(routes);

@@ -31,7 +31,6 @@ const PROXY_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// Ends the connection of a client that never reads its response.
 const LIFETIME: Duration = Duration::from_secs(600);
 
-/// A connection to a browser or proxy.
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
@@ -109,7 +108,6 @@ impl<'a> Listener<'a> {
     }
 }
 
-/// The settings of one connection, and its share of the client's limit.
 struct Accepted {
     _guard: ConnectionGuard,
     tls: Option<Handshake>,

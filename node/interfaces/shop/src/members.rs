@@ -6,20 +6,20 @@ use crate::sign_in;
 
 const LOOKUPS: Limit = Limit::new("member_lookups", 120, Duration::from_secs(60));
 
-/// Returns the buyer's verified address, if the event has anything for members.
 pub fn address(cx: &Context, sale: &Sale) -> Option<String> {
-    has_benefits(sale).then(|| sign_in::email(cx))?
+    if has_benefits(sale) { sign_in::email(cx) } else { None }
 }
 
 fn has_benefits(sale: &Sale) -> bool {
     !sale.offer.member_classes.is_empty()
 }
 
+/// Looks up the buyer's membership. With `attach`, the engine also applies it to the hold.
 async fn check(cx: &Context, sale: &Sale, hold_id: Bytes, attach: bool) -> Result<api::CheckMemberResponse, Error> {
     let Some(mail) = address(cx, sale) else {
         return Ok(api::CheckMemberResponse::default());
     };
-    sign_in::limit_client(cx, &LOOKUPS, 0, 1)?;
+    sign_in::limit_client(cx, &LOOKUPS, sign_in::WHOLE_SHOP, 1)?;
     Ok(cx.call(api::CheckMemberRequest { event_id: sale.event.event_id, mail, hold_id, attach }).await?)
 }
 
@@ -76,7 +76,7 @@ pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
     html! {
         @if opens_at_ms > 0 {
             (ui::notice(Tone::Info, html! {
-                (cx.tf(opens, &[("time", &cx.date_time(opens_at_ms, &sale.event.time_zone))]))
+                (cx.tf_time(opens, opens_at_ms, &sale.event.time_zone))
                 @if offer.takes_codes { " " (cx.t("members.code")) }
             }))
         }

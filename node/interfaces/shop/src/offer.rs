@@ -6,10 +6,13 @@ pub(crate) use onsale_locale::names::humanize;
 use crate::prelude::*;
 
 /// The number of remaining tickets is shown when it is at most this.
-const FEW_TICKETS: u32 = 10;
+pub(crate) const FEW_TICKETS: u32 = 10;
+/// The member class to which a price list gives its season discount.
+pub(crate) const SEASON_MEMBER: &str = "season";
 /// Keeps the page light for an event with a category for each time slot.
 const CATEGORIES_MAX: usize = 30;
 
+/// An event and its offer, as the shop shows them.
 pub struct Sale {
     pub event: api::Event,
     pub offer: api::SaleOffer,
@@ -30,25 +33,45 @@ pub struct Viewer {
     pub is_unknown: bool,
 }
 
+/// Identifies one variant of an event's offer.
+#[derive(serde::Serialize)]
+struct Query {
+    event_id: u64,
+    skip_archive: bool,
+    day: String,
+    viewer: Option<Viewer>,
+}
+
+impl Query {
+    fn new(event_id: u64) -> Query {
+        Query { event_id, skip_archive: true, day: String::new(), viewer: None }
+    }
+
+    fn of(sale: &Sale) -> Query {
+        Query { day: sale.day.clone(), viewer: sale.viewer.clone(), ..Query::new(sale.event.event_id) }
+    }
+}
+
 /// Returns the ticket types and prices that are on sale to a buyer now.
 pub(crate) async fn for_viewer(cx: &Context, sale: Arc<Sale>, viewer: Viewer) -> Result<Arc<Sale>, Error> {
     if viewer == Viewer::default() && sale.offer.types_open_at_ms == 0 {
         return Ok(sale);
     }
-    let (event_id, day) = (sale.event.event_id, sale.day.clone());
-    fetch(cx, event_id, true, day, Some(viewer)).await
+    fetch(cx, Query { viewer: Some(viewer), ..Query::of(&sale) }).await
 }
 
 /// Returns the offer, cached for a second, or for longer while the engine is unavailable. An archived event's offer has
 /// only its currency.
 pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, true, String::new(), None).await
+    fetch(cx, Query::new(event_id)).await
 }
 
 /// Returns the offer with the time slots of the day in the request, or else of `default`.
 pub(crate) async fn on_day(cx: &Context, sale: Arc<Sale>, default: Option<Date>) -> Result<Arc<Sale>, Error> {
     match cx.value("day").parse::<Date>().ok().or(default) {
-        Some(day) if sale.has_calendar() => fetch(cx, sale.event.event_id, true, day.to_string(), None).await,
+        Some(day) if sale.has_calendar() => {
+            fetch(cx, Query { day: day.to_string(), ..Query::new(sale.event.event_id) }).await
+        }
         _ => Ok(sale),
     }
 }
@@ -64,7 +87,7 @@ pub(crate) async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
 
 /// Answers as if a hidden event did not exist. Every route that names an event passes here, so none can forget it.
 pub(crate) async fn guard_hidden(cx: &Context, pattern: &str) -> Result<(), Error> {
-    // These paths carry a secret of their own, or answer for themselves.
+    // These paths carry a secret of their own, or their handlers decide what to show.
     const EXEMPT: [&str; 4] = ["/e/{event}/preview/", "/e/{event}/renew/", "^/pictures/", "/embed/"];
     let Ok(event_id) = cx.id("event") else { return Ok(()) };
     if EXEMPT.iter().any(|it| pattern.starts_with(it)) {
@@ -72,7 +95,7 @@ pub(crate) async fn guard_hidden(cx: &Context, pattern: &str) -> Result<(), Erro
     }
     match load(cx, event_id).await {
         Ok(sale) if sale.is_hidden_from(cx) => Err(Error::NotFound),
-        // The handler meets any error too, and knows how to show it.
+        // The handler gets the same error, and shows it.
         _ => Ok(()),
     }
 }
@@ -96,45 +119,36 @@ pub(crate) fn is_draft(event: &api::Event) -> bool {
 
 /// Also loads an archived event, so it is only for visitors who have an order.
 pub(crate) async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
-    fetch(cx, event_id, false, String::new(), None).await
+    fetch(cx, Query { skip_archive: false, ..Query::new(event_id) }).await
 }
 
 /// Reloads an offer soon, because it shows tickets that have gone. The delay limits the reloads that buyers can cause.
 pub(crate) fn mark_outdated(cx: &Context, sale: &Sale) {
-    let key = (sale.event.event_id, true, &sale.day, &sale.viewer, cx.risen_total());
-    cx.shorten::<Sale>(key, Duration::from_millis(100));
+    cx.shorten::<Sale>((Query::of(sale), cx.risen_total()), Duration::from_millis(100));
 }
 
-async fn fetch(
-    cx: &Context,
-    event_id: u64,
-    skip_archive: bool,
-    day: String,
-    viewer: Option<Viewer>,
-) -> Result<Arc<Sale>, Error> {
-    let read = read(cx, event_id, skip_archive, &day, viewer.as_ref());
-    let key = (event_id, skip_archive, &day, &viewer, cx.risen_total());
-    cx.get_or_load(key, Duration::from_secs(1), read).await
+async fn fetch(cx: &Context, query: Query) -> Result<Arc<Sale>, Error> {
+    cx.get_or_load((&query, cx.risen_total()), Duration::from_secs(1), read(cx, &query)).await
 }
 
 /// Reads an offer again, without the cache.
 pub async fn reload(cx: &Context, sale: &Sale) -> Result<Arc<Sale>, Error> {
-    let (sale, _) = read(cx, sale.event.event_id, true, &sale.day, sale.viewer.as_ref()).await?;
+    let (sale, _) = read(cx, &Query::of(sale)).await?;
     Ok(Arc::new(sale))
 }
 
-async fn read(
-    cx: &Context,
-    event_id: u64,
-    skip_archive: bool,
-    day: &str,
-    viewer: Option<&Viewer>,
-) -> Result<(Sale, usize), Error> {
+pub(crate) async fn has_resale_offers(cx: &Context, event_id: u64, ttl: TtlSecs) -> bool {
+    let request = api::ListOffersRequest { event_id, ..Default::default() };
+    cx.cached(request, ttl).await.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty())
+}
+
+async fn read(cx: &Context, query: &Query) -> Result<(Sale, usize), Error> {
+    let Query { day, viewer, .. } = query;
     let request = api::GetOfferRequest {
-        event_id,
-        skip_archive,
-        member: viewer.cloned().unwrap_or_default().class,
-        slot_day: Some(day.to_owned()),
+        event_id: query.event_id,
+        skip_archive: query.skip_archive,
+        member: viewer.clone().unwrap_or_default().class,
+        slot_day: Some(day.clone()),
         ..Default::default()
     };
     let response = cx.call(request).await?;
@@ -143,8 +157,8 @@ async fn read(
     let mut sale = Sale {
         event: response.event.unwrap_or_default(),
         offer: response.offer.unwrap_or_default(),
-        day: day.to_owned(),
-        viewer: viewer.cloned(),
+        day: day.clone(),
+        viewer: viewer.clone(),
     };
     if viewer.is_some() && sale.offer.types_open_at_ms > 0 {
         sale.offer.ticket_types.clear();
@@ -194,7 +208,6 @@ impl Sale {
         self.is_preview() || is_closed || event.listing.as_ref().is_some_and(|it| it.is_private)
     }
 
-    /// Lets the browser open the event's pages, if they are hidden.
     pub(crate) fn admit(&self, cx: &Context) {
         if self.is_hidden() {
             crate::preview::admit(cx, self.event.event_id);
@@ -212,12 +225,12 @@ impl Sale {
         is_restricted && offer.ticket_types.is_empty() && !offer.takes_codes
     }
 
-    /// Returns whether every ticket on public sale costs nothing.
     pub fn is_free(&self) -> bool {
         let mut prices = self.offer.categories.iter().flat_map(|it| &it.prices).peekable();
         prices.peek().is_some() && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
 
+    /// Names a discount or a price tier.
     pub(crate) fn rule_name(&self, cx: &Context, id: &str) -> String {
         let listed = Some(cx.name(&self.event, id)).filter(|name| *name != id);
         listed.map_or_else(|| humanize(id), str::to_owned)
@@ -255,7 +268,6 @@ impl Sale {
             .min_by_key(|price| price.total)
     }
 
-    /// Returns the most tickets that one basket can have.
     pub fn tickets_max(&self) -> u32 {
         match self.offer.buyer_limit {
             0 => self.offer.hold_seats_max,
@@ -268,11 +280,6 @@ impl Sale {
     }
 }
 
-pub(crate) fn picture_path(event_id: u64, upload_id: &str) -> String {
-    format!("/pictures/{event_id}/{upload_id}")
-}
-
-/// Lists each category with its all-in prices, what is left of it, and the next price rise.
 pub(crate) fn price_table(cx: &Context, sale: &Sale) -> Markup {
     let priced = sale.offer.categories.iter().filter(|category| !category.prices.is_empty());
     let order_fees = priced.clone().map(|category| category.prices[0].order_fees);

@@ -65,6 +65,10 @@ impl OrderLink {
         OrderLink { revision: email_changes, ..OrderLink::new(event_id, order_id, [0; 16]) }
     }
 
+    pub fn from_path(cx: &Context) -> Result<OrderLink, Error> {
+        OrderLink::read(cx, cx.param("token"))
+    }
+
     /// Reads a token, or a URL that ends with one.
     pub fn read(cx: &Context, url: &str) -> Result<OrderLink, Error> {
         cx.unseal("order", last_segment(url))
@@ -72,7 +76,7 @@ impl OrderLink {
 
     /// Returns the path without a language.
     pub fn path(&self, cx: &Context) -> String {
-        format!("/o/{}", cx.seal("order", self, u64::MAX))
+        format!("/o/{}", cx.seal("order", self))
     }
 
     pub fn id(&self) -> Bytes {
@@ -108,11 +112,10 @@ impl OrderLink {
         let link = newest.unwrap_or(self);
         // When staff change the email address, no replacement link is stored, so only a sign-in opens the order.
         let needs_sign_in = link.revision < email_changes;
-        let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in)
-            || sign_in::email(cx).is_some_and(|email| sign_in::normalize_email(&contact.mail) == Some(email));
+        let is_owner = (link.belongs_to_browser(cx) && !needs_sign_in) || sign_in::has_verified(cx, &contact.mail);
         // Old links stay invalid after an erasure: it removes `newest`, but `email_changes` still requires a sign-in.
         if (needs_sign_in || newest.is_some()) && !is_owner {
-            return Err(Error::Invalid(cx.t("orders.replaced_link").into()));
+            return Err(cx.invalid("orders.replaced_link"));
         }
         Ok((link, is_owner))
     }
@@ -153,9 +156,8 @@ impl TicketLink {
         cx.unseal("ticket", cx.param("token"))
     }
 
-    /// Returns the path without a language.
     pub fn path(&self, cx: &Context) -> String {
-        format!("/t/{}", cx.seal("ticket", self, u64::MAX))
+        format!("/t/{}", cx.seal("ticket", self))
     }
 }
 
@@ -180,7 +182,7 @@ impl GiftLink {
         if cx.unseal::<TicketLink>("ticket", token).is_ok() {
             format!("/t/{token}")
         } else {
-            format!("/t/{}", cx.seal("ticket", self, u64::MAX))
+            format!("/t/{}", cx.seal("ticket", self))
         }
     }
 
@@ -212,9 +214,8 @@ impl GiftLink {
 }
 
 impl Order {
-    /// Reads the order of the request's token.
     pub async fn open(cx: &Context) -> Result<Order, Error> {
-        let presented = OrderLink::read(cx, cx.param("token"))?;
+        let presented = OrderLink::from_path(cx)?;
         let (event_id, order_id) = (presented.event_id, presented.id());
         let request = api::GetOrderDetailsRequest { event_id, order_id, with_actions: true };
         let tickets = tickets(cx, event_id, presented.id(), Vec::new());
@@ -317,7 +318,6 @@ pub(crate) fn is_lapsed_transfer(payment: &api::Payment) -> bool {
     payment.state() == api::PaymentState::Closing && payment.transfer.as_ref().is_some_and(|it| it.received == 0)
 }
 
-/// Returns the name of a seat, with the whole trip if it has one.
 pub(crate) fn seat_name(
     cx: &Context,
     event: &api::Event,

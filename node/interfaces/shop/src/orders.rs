@@ -36,7 +36,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/o/{token}/invoice", contact::billing_page);
     routes.get("/o/{token}/invoice/{number}", invoice::page);
     routes.get("/o/{token}/invoice/{number}/pdf", invoice::pdf);
-    routes.public("/t/worker.js", 60, ticket::worker);
+    routes.public("/t/worker.js", TtlSecs(60), ticket::worker);
     routes.get("/t/{token}", ticket::page);
     routes.get_and_post("/t/{token}/gift", ticket::gift::page);
     routes.get("/t/{token}/apple", ticket::apple_pass);

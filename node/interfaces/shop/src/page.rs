@@ -15,10 +15,16 @@ use crate::ui::{self, Reserve, Tone};
 
 /// The cookie that a browser has while it has unpaid tickets.
 pub(crate) const BASKET_COOKIE: &str = "basket";
-/// The names of the legal pages.
 pub(crate) const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
 /// Room for the markup around a typical body.
 const LAYOUT_BYTES: usize = 6 << 10;
+
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+pub enum Progress {
+    Tickets,
+    Checkout,
+    Done,
+}
 
 pub struct Page {
     cx: Context,
@@ -26,7 +32,7 @@ pub struct Page {
     event_id: u64,
     head: Markup,
     status: u16,
-    step: u8,
+    step: Option<Progress>,
     is_narrow: bool,
     is_embedded: bool,
     refresh_s: Option<u64>,
@@ -42,7 +48,7 @@ impl Page {
             event_id: 0,
             head: Markup::default(),
             status: 200,
-            step: 0,
+            step: None,
             is_narrow: false,
             is_embedded: false,
             refresh_s: None,
@@ -82,9 +88,13 @@ impl Page {
         Page { status, ..self }
     }
 
-    /// Shows the progress of a purchase: 1 is the tickets, 2 the checkout, and 3 the order.
-    pub fn step(self, step: u8) -> Page {
-        Page { step, ..self }
+    /// Sets status 422 if the page shows a form again because of an error.
+    pub fn rejected_if(self, has_error: bool) -> Page {
+        self.status(if has_error { 422 } else { 200 })
+    }
+
+    pub fn step(self, step: Progress) -> Page {
+        Page { step: Some(step), ..self }
     }
 
     pub(crate) fn narrow(mut self) -> Page {
@@ -134,7 +144,7 @@ impl Page {
             return Response::redirect(&self.url_in(*default));
         }
         let texts = cx.language().of_texts();
-        // The stylesheet shows this to browsers before the baseline.
+        // The stylesheet shows this to browsers that are too old for the shop.
         let outdated = (!self.is_embedded).then(|| cx.t("core.outdated"));
         let document = html! {
             (Reserve(LAYOUT_BYTES + self.head.0.len() + body.0.len()))
@@ -153,7 +163,7 @@ impl Page {
                     @if cx.is_test_copy() { (ui::notice(Tone::Warning, cx.t("core.test_copy"))) }
                     @if !self.is_embedded { (layout.header(split_language(cx.target()).1)) (self.basket_reminder()) }
                     main.narrow[self.is_narrow] id="main" {
-                        @if self.step > 0 { (self.steps()) }
+                        @if let Some(step) = self.step { (self.steps(step)) }
                         (body)
                     }
                     @if !self.is_embedded { (layout.footer) }
@@ -189,7 +199,7 @@ impl Page {
     /// Points to unpaid tickets. A public page sees no cookies, and has only the link in its header.
     fn basket_reminder(&self) -> Markup {
         let cx = &self.cx;
-        let is_at_basket = self.step == 2 || cx.path().ends_with("/basket");
+        let is_at_basket = self.step == Some(Progress::Checkout) || cx.path().ends_with("/basket");
         html! {
             @if !is_at_basket && cx.cookie(BASKET_COOKIE).is_some_and(|it| !it.is_empty()) {
                 aside.basket-reminder.no-print aria-label=(cx.t("basket.title")) {
@@ -199,13 +209,13 @@ impl Page {
         }
     }
 
-    fn steps(&self) -> Markup {
+    fn steps(&self, current: Progress) -> Markup {
         let cx = &self.cx;
         let names = [cx.t("core.steps.tickets"), cx.t("core.steps.checkout"), cx.t("core.steps.done")];
         html! {
             ol.steps aria-label=(cx.t("core.steps.label")) {
-                @for (step, name) in (1_u8..).zip(names) {
-                    li.reached[step <= self.step] aria-current=[(step == self.step).then_some("step")] { (name) }
+                @for (step, name) in [Progress::Tickets, Progress::Checkout, Progress::Done].into_iter().zip(names) {
+                    li.reached[step <= current] aria-current=[(step == current).then_some("step")] { (name) }
                 }
             }
         }

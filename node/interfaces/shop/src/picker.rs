@@ -16,7 +16,7 @@ pub(crate) use companions::{COMPANIONS_MAX, check_companions};
 use crate::assets;
 use crate::offer::{self, Sale};
 use crate::plan::availability::Availability;
-use crate::plan::{Plan, plan};
+use crate::plan::{Plan, plan, seats_of_runs};
 use crate::prelude::*;
 
 #[derive(Default)]
@@ -29,13 +29,12 @@ pub struct Picker<'a> {
     pub submit: &'a str,
     /// The buyer must choose exactly this many seats.
     pub quantity: Option<u32>,
-    /// The preselected and the highest quantity, if a waiting room sets them.
-    pub party: Option<(u32, u32)>,
+    pub default_quantity: Option<u32>,
+    pub quantity_max: Option<u32>,
     /// The buyer's own seats, which can be chosen again.
     pub held: &'a [api::SeatRun],
     /// Further fields, above the button.
     pub extra: Option<Markup>,
-    /// Why the posted choice was refused.
     pub refusal: Option<&'a Refusal>,
     pub season: Option<Season>,
     /// Whether the page at `url` answers the requests of `crate::total`.
@@ -48,7 +47,6 @@ pub struct Season {
     pub available: Availability,
 }
 
-/// The state that all views share.
 struct Form<'a> {
     cx: &'a Context,
     picker: &'a Picker<'a>,
@@ -62,7 +60,6 @@ struct Seats {
     available: Availability,
 }
 
-/// Renders the picker, with its styles and scripts.
 pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
     let mut sale = offer::load(cx, picker.event_id).await?;
     if let Some(viewer) = picker.viewer.clone() {
@@ -165,10 +162,7 @@ impl Form<'_> {
     }
 
     fn held(&self) -> impl Iterator<Item = api::SeatRef> {
-        self.picker.held.iter().flat_map(|run| {
-            let section = run.section;
-            (run.first..run.first + run.count).map(move |seat| api::SeatRef { section, seat })
-        })
+        seats_of_runs(self.picker.held)
     }
 
     /// Returns false for add-ons, and for a category that has no price and that no promo code can unlock.
@@ -180,17 +174,15 @@ impl Form<'_> {
     }
 
     fn tickets_max(&self) -> u32 {
-        let pass_max = self.picker.party.map_or(TICKETS_MAX, |(_, max)| max);
-        let max = self.sale.tickets_max().min(pass_max);
+        let max = self.sale.tickets_max().min(self.picker.quantity_max.unwrap_or(TICKETS_MAX));
         self.picker.quantity.unwrap_or(max.clamp(1, TICKETS_MAX))
     }
 
-    /// Translates a name from the plan.
     fn name<'a>(&'a self, raw: &'a str) -> &'a str {
         self.cx.name(&self.sale.event, raw)
     }
 
-    fn all_in(&self, category: u32) -> Option<&api::AllInPrice> {
+    fn first_price(&self, category: u32) -> Option<&api::AllInPrice> {
         let category = self.sale.offer.categories.get(category as usize)?;
         category.prices.first()
     }
@@ -201,7 +193,7 @@ impl Form<'_> {
 
     /// Returns the all-in price of one ticket in a section, or the category's range.
     fn price(&self, category: u32, section: Option<u32>) -> String {
-        match self.all_in(category) {
+        match self.first_price(category) {
             None => String::new(),
             Some(price) if section.is_none() && price.total_most > price.total => {
                 format!("{} – {}", self.money(price.total), self.money(price.total_most))

@@ -24,7 +24,6 @@ pub struct Plan {
     pub points: Vec<Vec<[f64; 2]>>,
 }
 
-/// Returns an event's plan.
 pub async fn plan(cx: &Context, event_id: u64) -> Result<Arc<Plan>, Error> {
     let sale = crate::offer::load(cx, event_id).await;
     let offer = sale.map(|it| (it.offer.plan_version, it.offer.table_sections.clone()));
@@ -76,7 +75,17 @@ async fn fetch(cx: &Context, event_id: u64, tables: Vec<u32>) -> Result<(Plan, u
     }
 }
 
-/// Returns what a buyer should know about a seat.
+/// Adds up the seats' distances from the stage, which by default is at the middle of the plan's top edge.
+pub fn stage_distance<'a>(map: &api::SeatMap, seats: impl IntoIterator<Item = &'a api::Seat>) -> f64 {
+    let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |stage| (f64::from(stage.x), f64::from(stage.y)));
+    seats.into_iter().map(|seat| (seat.x - x).hypot(seat.y - y)).sum()
+}
+
+pub fn seats_of_runs(runs: &[api::SeatRun]) -> impl Iterator<Item = api::SeatRef> {
+    runs.iter()
+        .flat_map(|run| (run.first..run.first + run.count).map(|seat| api::SeatRef { section: run.section, seat }))
+}
+
 pub fn attributes(cx: &Context, seat: &api::Seat) -> String {
     let all = [
         seat.accessible.then(|| cx.t("seats.wheelchair")),

@@ -1,15 +1,11 @@
 //! The private link of a draft, which the console gives to organisers. It shows the page of an event that is not on
 //! sale yet, and admits to a private sale. A cookie then carries it to the event's other pages.
 
-use std::time::Duration;
-
 use crate::prelude::*;
-use crate::shop::now_ms;
 use crate::token::Keys;
 
 const COOKIE_LIFETIME: Duration = Duration::from_secs(7 * 86_400);
 
-/// Returns the path of an event's preview in a shop with this secret.
 pub fn preview_path(secret: Vec<u8>, event_id: u64, expires_at_ms: u64) -> String {
     let keys = Keys::new(&[secret]).expect("one secret is enough");
     format!("/e/{event_id}/preview/{}", keys.seal(&purpose(event_id), &[], expires_at_ms))
@@ -26,7 +22,7 @@ pub fn event_id(cx: &Context) -> Result<u64, Error> {
 pub(crate) fn admit(cx: &Context, event_id: u64) {
     if !is_admitted(cx, event_id) {
         // Its purpose differs from the link's, so that a cookie cannot be renewed by using it as a link.
-        let token = cx.seal(&cookie_name(event_id), &(), now_ms() + COOKIE_LIFETIME.as_millis() as u64);
+        let token = cx.seal_until(&cookie_name(event_id), &(), now_ms() + COOKIE_LIFETIME.as_millis() as u64);
         cx.set_cookie(&cookie_name(event_id), &token, Some(COOKIE_LIFETIME));
     }
 }

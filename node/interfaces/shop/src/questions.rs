@@ -25,7 +25,7 @@ pub struct Answers(BTreeMap<String, BTreeMap<String, String>>);
 impl Answers {
     pub fn read(cx: &Context, event_id: u64) -> Answers {
         let (prefix, mut answers) = (format!("answer-{event_id}-"), Answers::default());
-        for (name, value) in cx.fields().iter().filter(|it| !it.1.is_empty()) {
+        for (name, value) in cx.fields().iter().filter(|(_, value)| !value.is_empty()) {
             if let Some((ticket, question)) = name.strip_prefix(&prefix).and_then(|it| it.split_once('-')) {
                 // Keep one character over the limit, so that an overlong text still fails validation.
                 let letters = value.chars().filter(|it| !it.is_control() && !onsale_units::text::is_forbidden(*it));
@@ -40,7 +40,7 @@ impl Answers {
     pub(crate) fn for_link(&self, events: usize) -> Answers {
         let (mut kept, mut bytes) = (BTreeMap::new(), 0);
         for (ticket, answers) in &self.0 {
-            let sizes = answers.iter().map(|it| it.0.len() + it.1.len());
+            let sizes = answers.iter().map(|(question, answer)| question.len() + answer.len());
             bytes += ticket.len() + sizes.sum::<usize>();
             if bytes * events > LINK_BYTES_MAX {
                 kept.insert(SHORTENED.into(), BTreeMap::new());
@@ -164,7 +164,7 @@ impl Prompt<'_> {
         let is_date = || value.parse::<jiff::civil::Date>().is_ok_and(|it| it.year() > 0 && it.to_string() == value);
         if value.is_empty() {
             self.question.required.then(|| cx.t("questions.missing"))
-        } else if !options.is_empty() && options.iter().all(|it| it.0 != value) {
+        } else if !options.is_empty() && options.iter().all(|(option, _)| *option != value) {
             Some(cx.t("questions.missing"))
         } else if self.question.kind == "date" && !is_date() {
             Some(cx.t("questions.bad_date"))
@@ -197,17 +197,16 @@ impl Prompt<'_> {
     }
 }
 
-/// Renders the answers of a placed order for its buyer.
 pub fn summary(cx: &Context, answers: &[api::QuestionAnswer]) -> Markup {
     html! {
         @if !answers.is_empty() {
             details.card.no-print {
                 summary { (cx.t("questions.yours")) }
-                @for it in answers {
+                @for answer in answers {
                     p {
-                        span.muted { @if it.place > 0 { (cx.tf("questions.ticket", &[("number", &it.place)])) " · " } (it.label) }
+                        span.muted { @if answer.place > 0 { (cx.tf("questions.ticket", &[("number", &answer.place)])) " · " } (answer.label) }
                         br;
-                        @match (it.kind.as_str(), it.value.as_str()) {
+                        @match (answer.kind.as_str(), answer.value.as_str()) {
                             ("yes_no", "yes") => { (cx.t("questions.yes")) }
                             ("yes_no", _) => { (cx.t("questions.no")) }
                             (_, value) => { (value) }

@@ -33,7 +33,6 @@ pub enum Gate {
     Queue(String),
 }
 
-/// An admitted visitor's permission to buy.
 pub struct Pass {
     pub buyer: [u8; 16],
     pub token: String,
@@ -47,8 +46,8 @@ pub struct Pass {
 }
 
 pub fn routes(routes: &mut Routes) {
-    routes.public("/e/{event}/queue", 2, entrance::public_page);
-    routes.public("/e/{event}/room.json", 2, overview::json);
+    routes.public("/e/{event}/queue", TtlSecs(2), entrance::public_page);
+    routes.public("/e/{event}/room.json", TtlSecs(2), overview::json);
     routes.get("/e/{event}/queue/join", entrance::private_page);
     routes.post("/e/{event}/queue/join", entrance::submit);
     routes.get("/q/{token}", waiting::page);
@@ -59,7 +58,6 @@ pub fn routes(routes: &mut Routes) {
     routes.post("/q/{token}/leave", waiting::leave);
 }
 
-/// Returns the cached state of the event's waiting room, if it has one.
 pub async fn room(cx: &Context, event_id: u64) -> Result<Option<Arc<api::Room>>, Error> {
     if cx.event(event_id).await?.waiting_room.is_none() {
         return Ok(None);
@@ -122,10 +120,10 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
     })))
 }
 
-/// Asks the engine once for each request, in which both a picker and its hold need the pass.
+/// Asks the engine at most once for each request, because both a picker and its hold need the pass.
 async fn claim(cx: &Context, entry: &Entry) -> Result<api::ClaimResponse, Refusal> {
     let (event_id, claimed) = (entry.event_id, &cx.request().pass);
-    if let Some((_, pass)) = claimed.get().filter(|it| it.0 == event_id) {
+    if let Some((_, pass)) = claimed.get().filter(|(claimed_for, _)| *claimed_for == event_id) {
         return Ok(pass.clone());
     }
     let visitor = entry.visitor_key();

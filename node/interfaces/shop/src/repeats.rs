@@ -1,6 +1,6 @@
-//! Compresses a private page only once if many visitors get it with nothing but other tokens, as they do in a rush.
+//! Saves compressing the same private page for every visitor of a rush, when their pages differ only in their tokens.
 //!
-//! Every page is still rendered, and a template is used only if it gives exactly the same bytes.
+//! Every page is still rendered, and a precompressed template is used only if it gives exactly the same bytes.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,6 +1,6 @@
-//! The resale offers that are reserved for somebody on the waiting list or in the queue.
+//! The resale offers that are reserved for somebody on the waiting list or in the queue, because it is their *turn*.
 //!
-//! The page of their place lists them. Each link carries the sealed buyer key, which alone can buy the offer.
+//! Their waiting page lists these offers. Each link carries the sealed buyer key, which alone can buy the offer.
 
 use crate::offer::Sale;
 use crate::order_link::seat_name;
@@ -24,11 +24,11 @@ pub(crate) async fn card(cx: &Context, sale: &Sale, buyer: [u8; 16]) -> Markup {
     let Ok(plan) = plan(cx, event_id).await else {
         return Markup::default();
     };
-    let token = cx.seal(PURPOSE, &(event_id, buyer), u64::MAX);
+    let token = cx.seal(PURPOSE, &(event_id, buyer));
     html! {
         section.card id="resale-turn" {
             h2 { (cx.t("after.offers.title")) }
-            p { (cx.tf("after.offers.yours", &[("time", &cx.date_time(until_ms, &sale.event.time_zone))])) }
+            p { (cx.tf_time("after.offers.yours", until_ms, &sale.event.time_zone)) }
             ul.list { @for offer in &offers { li {
                 (label(cx, sale, &plan, offer))
                 a.button.primary href=(cx.url(format!("/e/{event_id}/resale/{}?{FIELD}={token}", offer.ticket))) {
@@ -39,7 +39,6 @@ pub(crate) async fn card(cx: &Context, sale: &Sale, buyer: [u8; 16]) -> Markup {
     }
 }
 
-/// Returns the buyer key in the request's token.
 pub(crate) fn buyer(cx: &Context, event_id: u64) -> Option<[u8; 16]> {
     let (event, buyer): (u64, [u8; 16]) = cx.unseal(PURPOSE, cx.value(FIELD)).ok()?;
     (event == event_id).then_some(buyer)
@@ -50,14 +49,13 @@ pub(crate) async fn offers(cx: &Context, event_id: u64, buyer: [u8; 16]) -> Resu
     Ok(cx.call(request).await?.offers)
 }
 
-/// Describes an offer in a list.
 pub(crate) fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
     let (run, event) = (offer.seat.unwrap_or_default(), &sale.event);
     let trip = offer.trip.clone().map(|it| (it.from_stop, it.to_stop));
     let seat = api::SeatRef { section: run.section, seat: run.first };
     html! {
         span.grow {
-            b { (seat_name(cx, event, plan, trip.as_ref(), api::SeatRef { section: run.section, seat: run.first })) } br;
+            b { (seat_name(cx, event, plan, trip.as_ref(), seat)) } br;
             span.small.muted {
                 (sale.type_name(cx, &offer.ticket_type))
                 @if let Some((_, seat)) = plan.seat(seat) {

@@ -67,7 +67,6 @@ impl Response {
         self
     }
 
-    /// Replaces the body by one that is already compressed.
     pub(crate) fn with_gzip(mut self, body: Vec<u8>) -> Response {
         self.headers.insert(header::CONTENT_ENCODING, const { HeaderValue::from_static("gzip") });
         self.with_body(body)
@@ -100,7 +99,6 @@ impl Response {
         Response { ttl_max, ..self }
     }
 
-    /// Makes the browser save the response as a file.
     pub fn download(self, name: &str) -> Response {
         let name = name.replace(|character: char| !character.is_ascii_alphanumeric() && character != '.', "-");
         self.header("content-disposition", &format!("attachment; filename=\"{name}\""))

@@ -31,7 +31,6 @@ pub(crate) async fn use_sign_in(cx: &Context, token: api::BuyerToken, remaining:
     Ok(cx.call(request).await?.is_first)
 }
 
-/// Returns those of these sign-in emails that have been used.
 pub(crate) async fn used_sign_ins(shop: &Shop, among: Vec<api::BuyerToken>) -> Result<Vec<api::BuyerToken>, Error> {
     let kind = api::BuyerTokenKind::SignIn.into();
     Ok(shop.call(api::ListRevokedTokensRequest { kind, among, known_checksum: None }).await?.tokens)
@@ -68,7 +67,6 @@ async fn load_ended(shop: &Shop) -> Result<(EndedSessions, usize), Error> {
     Ok((EndedSessions { tokens, valid_from_ms: response.valid_from_ms }, bytes))
 }
 
-/// Shortens a keyed hash to a token's nonce.
 pub(crate) fn nonce(hash: &[u8; 32]) -> u64 {
     u64::from_be_bytes(std::array::from_fn(|at| hash[at]))
 }

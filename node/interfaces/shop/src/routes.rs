@@ -11,6 +11,11 @@ use crate::context::Context;
 use crate::language::Language;
 use crate::metrics::RouteSeries;
 use crate::response::Reply;
+use crate::shop::TtlSecs;
+
+pub trait ReplyFuture: Future<Output = Reply> + Send + 'static {}
+
+impl<F: Future<Output = Reply> + Send + 'static> ReplyFuture for F {}
 
 #[derive(Default)]
 pub struct Routes {
@@ -39,42 +44,27 @@ pub enum Kind {
 impl Routes {
     /// Adds a page that is cached by its path and query. Its handler sees no headers, and sets no cookies.
     /// A pattern with `^` is a file, whose query is ignored.
-    pub fn public<F>(&mut self, pattern: &'static str, ttl_s: u64, handler: fn(Context) -> F)
-    where
-        F: Future<Output = Reply> + Send + 'static,
-    {
-        self.add(pattern, Kind::Public { ttl_s }, handler);
+    pub fn public<F: ReplyFuture>(&mut self, pattern: &'static str, ttl: TtlSecs, handler: fn(Context) -> F) {
+        self.add(pattern, Kind::Public { ttl_s: ttl.0 }, handler);
     }
 
     /// Adds a page that no cache may store.
-    pub fn get<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
-    where
-        F: Future<Output = Reply> + Send + 'static,
-    {
+    pub fn get<F: ReplyFuture>(&mut self, pattern: &'static str, handler: fn(Context) -> F) {
         self.add(pattern, Kind::Private, handler);
     }
 
     /// Adds the target of a form. Its handler runs to the end even if the browser disconnects.
-    pub fn post<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
-    where
-        F: Future<Output = Reply> + Send + 'static,
-    {
+    pub fn post<F: ReplyFuture>(&mut self, pattern: &'static str, handler: fn(Context) -> F) {
         self.add(pattern, Kind::Post, handler);
     }
 
     /// Adds a private page that also handles its own form.
-    pub fn get_and_post<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
-    where
-        F: Future<Output = Reply> + Send + 'static,
-    {
+    pub fn get_and_post<F: ReplyFuture>(&mut self, pattern: &'static str, handler: fn(Context) -> F) {
         self.get(pattern, handler);
         self.post(pattern, handler);
     }
 
-    fn add<F>(&mut self, pattern: &'static str, kind: Kind, handler: fn(Context) -> F)
-    where
-        F: Future<Output = Reply> + Send + 'static,
-    {
+    fn add<F: ReplyFuture>(&mut self, pattern: &'static str, kind: Kind, handler: fn(Context) -> F) {
         self.insert(Route {
             pattern,
             kind,
@@ -92,7 +82,6 @@ impl Routes {
         similar.sort_by_key(|index| self.all[*index].pattern.matches('{').count());
     }
 
-    /// Returns new metric series for all routes.
     pub fn series(&self) -> Vec<RouteSeries> {
         let series = self.all.iter().map(|route| {
             let method = if route.kind == Kind::Post { "POST" } else { "GET" };
@@ -115,7 +104,6 @@ impl Routes {
 }
 
 impl Route {
-    /// Returns the parameters in a path that matches this route.
     pub fn params(&self, path: &str) -> Vec<(&'static str, String)> {
         let (_, path) = split_language(path);
         let pairs = self.segments.iter().copied().zip(segments(path));

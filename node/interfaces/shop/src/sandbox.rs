@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::prelude::*;
 
-/// The sandbox's name as a provider.
 pub const PROVIDER: &str = "onsale-test";
 const PURPOSE: &str = "sandbox";
 
@@ -26,7 +25,7 @@ pub(crate) fn payment_url(cx: &Context, event_id: u64, payment: &api::Payment, r
         return payment.url.clone();
     }
     let link = Link { event_id, order_id: payment.order_id.to_vec(), return_url: return_url.to_owned() };
-    cx.url(format!("/sandbox/{}", cx.seal(PURPOSE, &link, u64::MAX)))
+    cx.url(format!("/sandbox/{}", cx.seal(PURPOSE, &link)))
 }
 
 async fn show(cx: Context) -> Reply {
@@ -54,7 +53,7 @@ async fn show(cx: Context) -> Reply {
             (cx.form(cx.path(), buttons))
         }
     };
-    Page::new(&cx, cx.t("sandbox.name")).event(event_id).narrow().step(2).show(body).await
+    Page::new(&cx, cx.t("sandbox.name")).event(event_id).narrow().step(Progress::Checkout).show(body).await
 }
 
 async fn finish(cx: Context) -> Reply {

@@ -10,14 +10,13 @@ use crate::prelude::*;
 use crate::queue::{Gate, Pass, gate};
 use crate::{checkout, kinds, repeats, total};
 
-/// Query parameters that every link and form of the page keeps.
 const STICKY_PARAMS: [&str; 3] = ["basket", "group", "place"];
 
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/tickets", tickets);
     routes.post("/e/{event}/tickets", |cx| checkout::with_current_prices(cx, tickets));
-    routes.public("^/plans/{event}/{version}", 600, plan_file);
-    routes.public("^/seats/{event}", 1, seats_file);
+    routes.public("^/plans/{event}/{version}", TtlSecs(600), plan_file);
+    routes.public("^/seats/{event}", TtlSecs(1), seats_file);
 }
 
 async fn tickets(cx: Context) -> Reply {
@@ -45,7 +44,7 @@ async fn tickets(cx: Context) -> Reply {
     let sale = checkout::on_sale(&cx, sale).await?;
     if total::is_requested(&cx) {
         let selection = selection::read(&cx, &sale, &Choice::read(&cx)).await;
-        return total::reply(&cx, &sale, selection.map(|it| it.0)).await;
+        return total::reply(&cx, &sale, selection.map(|(selection, _)| selection)).await;
     }
     if !cx.is_post() {
         let page = show(&cx, &sale, pass, None).await?;
@@ -69,11 +68,10 @@ async fn tickets(cx: Context) -> Reply {
     if matches!(&error, Error::Refused(refusal) if refusal.is("SOLD_OUT")) {
         offer::mark_outdated(&cx, &sale);
     }
-    let failure = Failure::new(&cx, &sale.offer, error, shown_total)?;
+    let failure = Failure::new(&cx, &sale, error, shown_total)?;
     show(&cx, &sale, pass, Some(failure)).await
 }
 
-/// Why the posted choice was not held.
 struct Failure {
     message: String,
     refusal: Option<Refusal>,
@@ -82,7 +80,7 @@ struct Failure {
 }
 
 impl Failure {
-    fn new(cx: &Context, offer: &api::SaleOffer, error: Error, shown_total: Option<i64>) -> Result<Failure, Error> {
+    fn new(cx: &Context, sale: &Sale, error: Error, shown_total: Option<i64>) -> Result<Failure, Error> {
         let refusal = match &error {
             Error::Refused(refusal) => Some(refusal.clone()),
             _ => None,
@@ -91,7 +89,7 @@ impl Failure {
         let new_total = too_high.and_then(|refusal| refusal.number("total"));
         let is_full =
             refusal.as_ref().is_some_and(|refusal| refusal.is("SOLD_OUT") || refusal.is("NOT_ENOUGH_ADJACENT"));
-        let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
+        let money = |amount| sale.money(cx, amount);
         let message = match new_total.zip(shown_total) {
             Some((total, shown)) => cx.tf("seats.price_changed", &[("total", &money(total)), ("shown", &money(shown))]),
             None if is_full && matches!(Choice::read(cx).area, Area::Wheelchair(_)) => {
@@ -126,7 +124,8 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             held: &held,
             is_quoted: true,
             viewer: sale.viewer.clone(),
-            party: pass.map(|pass| (pass.party, pass.tickets_max)),
+            default_quantity: pass.as_ref().map(|pass| pass.party),
+            quantity_max: pass.map(|pass| pass.tickets_max),
             extra: Some(extra_fields(cx, sale, failure.as_ref())),
             refusal: failure.as_ref().and_then(|failure| failure.refusal.as_ref()),
             ..Picker::default()
@@ -135,9 +134,7 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
     } else {
         nothing_to_buy(cx, sale, is_open)
     };
-    let request = api::ListOffersRequest { event_id, ..Default::default() };
-    let resale = cx.cached(request, 5).await;
-    let has_resale = resale.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty());
+    let has_resale = offer::has_resale_offers(cx, event_id, TtlSecs(5)).await;
     let has_standing = offer.has_inventory && standing_areas(offer).next().is_some();
     let content = html! {
         (ui::event_header(cx, event))
@@ -154,8 +151,8 @@ async fn show(cx: &Context, sale: &Sale, pass: Option<Pass>, failure: Option<Fai
             }
         }
     };
-    let page = Page::new(cx, format!("{title} · {}", cx.title(event))).event(event_id).step(1);
-    page.status(if failure.is_some() { 422 } else { 200 }).show(content).await
+    let page = Page::new(cx, format!("{title} · {}", cx.title(event))).event(event_id).step(Progress::Tickets);
+    page.rejected_if(failure.is_some()).show(content).await
 }
 
 fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup {
@@ -185,25 +182,23 @@ fn nothing_to_buy(cx: &Context, sale: &Sale, is_open: bool) -> Markup {
         title,
         html! {
             @if is_open && next_batch_ms > 0 {
-                p { (cx.tf("seats.next_batch", &[("time", &cx.date_time(next_batch_ms, &event.time_zone))])) }
+                p { (cx.tf_time("seats.next_batch", next_batch_ms, &event.time_zone)) }
             } @else if is_open {
                 p { (cx.t("seats.none_left_hint")) }
                 @if event.waiting_room.is_none() {
                     a.button.primary href=(link(cx, event.event_id, "waitlist")) { (cx.t("seats.waitlist")) }
                 }
             }
-            a.button href=(cx.url(format!("/e/{}", event.event_id))) { (cx.t("seats.back_to_event")) }
+            a.button href=(cx.event_url(event.event_id)) { (cx.t("seats.back_to_event")) }
         },
     )
 }
 
-/// Returns the URL of one of the event's pages, with the parameters in `STICKY_PARAMS`.
 fn link(cx: &Context, event_id: u64, page: &str) -> String {
     let params = STICKY_PARAMS.into_iter().map(|name| (name, cx.value(name)));
     let params: Vec<_> = params.filter(|(_, value)| !value.is_empty()).collect();
-    let query = serde_urlencoded::to_string(params).unwrap_or_default();
-    let separator = if query.is_empty() { "" } else { "?" };
-    cx.url(format!("/e/{event_id}/{page}{separator}{query}"))
+    let query = encode_query(params);
+    cx.url(format!("/e/{event_id}/{page}?{query}").trim_end_matches('?'))
 }
 
 async fn plan_file(cx: Context) -> Reply {

@@ -26,7 +26,7 @@ use crate::limit::Limit;
 use crate::metrics::{Metrics, RouteSeries};
 use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
-use crate::shop::Shop;
+use crate::shop::{Shop, TtlSecs};
 use crate::starting::StartupState;
 use crate::{address, assets, error_page, preview, sign_in};
 
@@ -44,8 +44,8 @@ const FORMS: Limit = Limit::new("forms", 600, Duration::from_secs(60));
 
 static ROUTES: LazyLock<Routes> = LazyLock::new(|| {
     let mut routes = Routes::default();
-    routes.public("^/a/{version}/{name}", 3600, assets::serve);
-    routes.public("^/healthz", 3600, health);
+    routes.public("^/a/{version}/{name}", TtlSecs(3600), assets::serve);
+    routes.public("^/healthz", TtlSecs(3600), health);
     crate::all_routes(&mut routes);
     routes
 });
@@ -292,7 +292,7 @@ impl Drop for Uninterrupted {
     }
 }
 
-/// Counts the sign-in pages apart, so that they stay open to a network that has used up its allowance.
+/// Counts the sign-in pages separately, so that they stay open to a network that has used up its allowance.
 fn limit_requests(cx: &Context, route: &Route, limit: &Limit) -> Result<(), Error> {
     let scope = route.pattern.starts_with("/sign-in").into();
     cx.check_rate_limit(limit, &sign_in::client(cx, scope), 1)
@@ -333,6 +333,7 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
 async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
     let has_page = |path: &str| routes.find(path, &Method::GET).is_some();
     let first = cx.path().split('/').nth(1).unwrap_or_default();
+    // Skip the first segment if it looks like a language, and is not a page's name.
     let start = if is_prefix(first) && !has_page(&cx.url(cx.path())) { 1 + first.len() } else { 0 };
     let path = cx.url(&cx.path()[start..]);
     if let Some(route) = routes.find(&path, &Method::GET).filter(|_| !cx.is_post()) {

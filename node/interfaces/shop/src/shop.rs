@@ -30,6 +30,9 @@ const CACHE_BYTES: usize = 48 << 20;
 /// A cache hit, or the wait for a load.
 type Lookup<'a, T> = Either<Ready<T>, BoxFuture<'a, T>>;
 
+/// How long a response is cached, in seconds.
+pub struct TtlSecs(pub u64);
+
 /// A handle to the instance, which is cheap to clone.
 #[derive(Clone)]
 pub struct Shop(Arc<Shared>);
@@ -80,7 +83,6 @@ impl Shop {
         self.0.visits.report(&self.0.client).await;
     }
 
-    /// Reports visits until it is dropped.
     pub(crate) async fn run_visit_reports(self) {
         loop {
             tokio::time::sleep(REPORT_INTERVAL).await;
@@ -102,16 +104,15 @@ impl Shop {
         Ok(self.0.client.call_encoded(method, request.into()).await?)
     }
 
-    /// Reads from the engine through the cache.
-    pub(crate) async fn cached<R: Rpc>(&self, request: R, ttl_s: u64) -> Result<Arc<R::Response>, Refusal> {
-        self.cached_prices(request, ttl_s, None).await
+    pub(crate) async fn cached<R: Rpc>(&self, request: R, ttl: TtlSecs) -> Result<Arc<R::Response>, Refusal> {
+        self.cached_prices(request, ttl, None).await
     }
 
     /// Works like `cached`, with a separate entry for each `Context::risen_total`.
     pub(crate) async fn cached_prices<R: Rpc>(
         &self,
         request: R,
-        ttl_s: u64,
+        TtlSecs(ttl_s): TtlSecs,
         risen_total: Option<i64>,
     ) -> Result<Arc<R::Response>, Refusal> {
         let request = request.encode_to_vec();
@@ -177,16 +178,15 @@ impl Shop {
         self.get_or_load(event_id, Duration::from_secs(2), load).await
     }
 
-    /// Returns an event's sections, next time slots and stops, through the cache.
-    pub async fn inventory(&self, event_id: u64, ttl_s: u64) -> Result<Arc<api::GetInventoryResponse>, Refusal> {
+    pub async fn inventory(&self, event_id: u64, ttl: TtlSecs) -> Result<Arc<api::GetInventoryResponse>, Refusal> {
         let request = api::GetInventoryRequest { event_id, trip: None, slot_day: Some(String::new()) };
-        self.cached(request, ttl_s).await
+        self.cached(request, ttl).await
     }
 
     /// Returns the profile of an event's organiser, or the shop's own for event 0. It is empty if it cannot be read.
     pub async fn profile(&self, event_id: u64, language: Language) -> Arc<api::GetProfileResponse> {
         let request = api::GetProfileRequest { event_id, language: language.code().into() };
-        let profile = tokio::time::timeout(Duration::from_millis(2500), self.cached(request, 5)).await;
+        let profile = tokio::time::timeout(Duration::from_millis(2500), self.cached(request, TtlSecs(5))).await;
         let profile = profile.ok().and_then(Result::ok);
         // Writing only a change keeps the flag in every core's cache.
         if let Some(profile) = profile.as_ref().filter(|it| it.is_test_copy != self.is_test_copy()) {
@@ -220,7 +220,6 @@ impl Shop {
         self.0.keys.hash(purpose, parts)
     }
 
-    /// Returns a new idempotency key.
     pub fn new_key(&self) -> Bytes {
         uuid_v7(&confirmed_ms().to_be_bytes()[2..], &random::<16>())
     }
@@ -263,7 +262,6 @@ impl Shop {
         });
     }
 
-    /// Ends the tasks of [`Shop::spawn`].
     pub fn stop(&self) {
         self.0.is_stopped.send_replace(true);
     }
@@ -302,7 +300,6 @@ pub fn confirmed_ms() -> u64 {
     clock.map_or_else(now_ms, |clock| (clock.confirmed_ms)())
 }
 
-/// Returns the time in Unix milliseconds.
 pub fn now_ms() -> u64 {
     if let Some(clock) = HOST_CLOCK.get() {
         return (clock.now_ms)();

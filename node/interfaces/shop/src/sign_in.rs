@@ -19,8 +19,11 @@ const LONG_NEXT_COOKIE: &str = "next";
 pub(crate) const EXCHANGE_QUEUE_COOKIE: &str = "exchange-queue";
 /// Proxies commonly allow 4 KiB for all headers of a response.
 const COOKIE_BYTES_MAX: usize = 2_800;
+/// Stands for the path in `LONG_NEXT_COOKIE`.
 const LONG_NEXT: &str = "/basket?signed_in=1";
 
+/// The scope of a limit that covers all events.
+pub(crate) const WHOLE_SHOP: u64 = 0;
 const BY_CLIENT: Limit = Limit::new("emails_by_client", 60, HOUR);
 const BY_CLIENT_TO_MAILBOX: Limit = Limit::new("emails_by_client_to_mailbox", 12, Duration::from_secs(24 * 3_600));
 const TO_MAILBOX: Limit = Limit::new("emails_to_mailbox", 8, HOUR);
@@ -29,7 +32,7 @@ const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 /// Returns the address with which this browser is signed in.
 pub fn email(cx: &Context) -> Option<String> {
     let cookie = cx.cookie(COOKIE).filter(|_| cx.request().is_signed_out.get() != Some(&true))?;
-    // The session's ID follows the address.
+    // This reads only the address at the start of the token, and ignores the session's ID.
     normalize_email(&cx.unseal::<String>(COOKIE, cookie).ok()?)
 }
 
@@ -58,13 +61,13 @@ pub(crate) async fn check_session(cx: &Context) -> Result<(), Error> {
 pub(crate) fn start_session(cx: &Context, email: &str, id: api::BuyerToken, is_remembered: bool) {
     let lifetime = is_remembered.then_some(REMEMBERED);
     let expires_at_ms = now_ms() + lifetime.unwrap_or(SESSION).as_millis() as u64;
-    cx.set_cookie(COOKIE, &cx.seal(COOKIE, &(email, id.issued_at_ms, id.nonce), expires_at_ms), lifetime);
+    cx.set_cookie(COOKIE, &cx.seal_until(COOKIE, &(email, id.issued_at_ms, id.nonce), expires_at_ms), lifetime);
 }
 
 /// Ends the session on every instance. The cookies go even if that fails.
 pub(crate) async fn end_session(cx: &Context) -> Result<(), Error> {
     for cookie in [COOKIE, LONG_NEXT_COOKIE, EXCHANGE_QUEUE_COOKIE] {
-        cx.set_cookie(cookie, "", Some(Duration::ZERO));
+        cx.delete_cookie(cookie);
     }
     match session(cx) {
         // The hour covers a session that the same email starts again before it expires.
@@ -75,8 +78,8 @@ pub(crate) async fn end_session(cx: &Context) -> Result<(), Error> {
 
 /// Returns the path of the sign-in page, which leads on to `next`. Both include the language.
 pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
-    let query = serde_urlencoded::to_string([("event", event_id.to_string().as_str()), ("next", next)]);
-    cx.url(format!("/sign-in?{}", query.unwrap_or_default()))
+    let query = encode_query([("event", event_id.to_string().as_str()), ("next", next)]);
+    cx.url(format!("/sign-in?{query}"))
 }
 
 /// Works like `url` for somebody who may know the event, but whose browser may not have its private link.
@@ -88,7 +91,7 @@ pub(crate) fn buyer_url(cx: &Context, next: &str, event_id: u64) -> String {
 pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
     let mut next = next.to_owned();
     if next.len() > NEXT_BYTES_MAX {
-        let token = cx.seal(LONG_NEXT_COOKIE, &next, u64::MAX);
+        let token = cx.seal(LONG_NEXT_COOKIE, &next);
         let token = if token.len() <= COOKIE_BYTES_MAX { token.as_str() } else { "" };
         cx.set_cookie(LONG_NEXT_COOKIE, token, Some(HOUR));
         next = cx.url(LONG_NEXT);
@@ -100,14 +103,6 @@ pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
 pub fn destination(cx: &Context, next: &str) -> String {
     let token = cx.cookie(LONG_NEXT_COOKIE).filter(|_| next.ends_with(LONG_NEXT));
     token.and_then(|it| cx.unseal(LONG_NEXT_COOKIE, it).ok()).unwrap_or_else(|| next.to_owned())
-}
-
-/// Reads the full-width forms of East Asian keyboards as ASCII.
-pub(crate) fn half_width(c: char) -> char {
-    match c {
-        '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(c) - 0xfee0) as u8),
-        _ => c,
-    }
 }
 
 /// Returns an address in the form that gives access to its orders.
@@ -126,17 +121,28 @@ pub(crate) fn subject_id(shop: &Shop, email: &str) -> String {
     normalize_email(email).map(hash).unwrap_or_default()
 }
 
+/// Returns the contact for an email to this visitor that links to `order_url`.
+pub(crate) fn contact(cx: &Context, email: &str, order_url: String) -> api::Contact {
+    let (language, subject) = (cx.reader_tag(), subject_id(cx, email));
+    api::Contact { mail: email.to_owned(), language, subject, order_url, ..Default::default() }
+}
+
+/// Returns whether the browser is signed in with exactly this address.
+pub(crate) fn has_verified(cx: &Context, address: &str) -> bool {
+    email(cx).is_some_and(|own| normalize_email(address) == Some(own))
+}
+
+/// Also accepts another spelling of the same mailbox.
 pub(crate) fn is_signed_in_as(cx: &Context, address: &str) -> bool {
     email(cx).is_some_and(|own| mailbox_key(&own) == mailbox_key(address))
 }
 
-/// Returns a pseudonym for the inbox with which this browser is signed in.
+/// Returns a pseudonym for the mailbox with which this browser is signed in.
 pub fn person(cx: &Context) -> Option<[u8; 16]> {
     let hash = cx.keyed_hash("person", &[mailbox_key(&email(cx)?).as_bytes()]);
     hash.first_chunk().copied()
 }
 
-/// Returns the `Contact.buyer_check` of a purchase under this address.
 pub(crate) fn buyer_check(cx: &Context, address: &str) -> i32 {
     let check = if !is_signed_in_as(cx, address) {
         api::BuyerCheck::Unverified
@@ -159,25 +165,25 @@ pub(crate) fn prompt_or(cx: &Context, error: Error) -> Error {
     email(cx).map_or_else(|| Refusal::new(NEEDED).into(), |_| error)
 }
 
-/// Counts against a limit per client. `scope` is an event's ID, or 0 for the whole shop.
+/// Counts against a limit per client. `scope` is an event's ID, or `WHOLE_SHOP`.
 pub(crate) fn limit_client(cx: &Context, limit: &Limit, scope: u64, cost: u32) -> Result<(), Error> {
     cx.check_rate_limit(limit, &client(cx, scope), cost).map_err(|error| prompt_or(cx, error))
 }
 
-/// Counts against a limit per inbox, and returns the key. The signed-in owner has an allowance of their own.
-pub(crate) fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
-    let key = if is_signed_in_as(cx, address) { client(cx, 0) } else { mailbox_key(address).into_bytes() };
+/// Counts against a limit per mailbox, and returns the key. The signed-in owner has an allowance of their own.
+pub(crate) fn limit_mailbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
+    let key = if is_signed_in_as(cx, address) { client(cx, WHOLE_SHOP) } else { mailbox_key(address).into_bytes() };
     cx.check_rate_limit(limit, &key, 1).map_err(|error| prompt_or(cx, error))?;
     Ok(key)
 }
 
 /// Counts one email to an address that anybody could have typed.
 pub(crate) fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
-    count_email(cx, &client(cx, 0), email).map_err(|error| prompt_or(cx, error))?;
-    limit_inbox(cx, &TO_MAILBOX, email).map(drop)
+    count_email(cx, &client(cx, WHOLE_SHOP), email).map_err(|error| prompt_or(cx, error))?;
+    limit_mailbox(cx, &TO_MAILBOX, email).map(drop)
 }
 
-/// Counts one sign-in email. It counts by network even after a sign-in, or each would pay for sixty more.
+/// Counts one sign-in email. It counts by network even after a sign-in, or each sign-in would unlock more emails.
 pub(crate) fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
     count_email(cx, &cx.client_key(), email)?;
     cx.check_rate_limit(&SIGN_INS_TO_MAILBOX, mailbox_key(email).as_bytes(), 1)

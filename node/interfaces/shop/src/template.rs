@@ -72,7 +72,6 @@ impl Template {
         Some(plain)
     }
 
-    /// Returns the gzip encoding of `plain`.
     pub fn gzip(&self, values: &[String]) -> Option<Vec<u8>> {
         let (mut gzip, mut crc) = (Vec::with_capacity(self.plain_bytes / 3 * 2), Crc::new());
         gzip.extend(GZIP_HEADER);

@@ -11,8 +11,7 @@ const WHOLE_PPM: u32 = 1_000_000;
 
 pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
     let request = api::GetTermsRequest { event_id, ..Default::default() };
-    let max_age_s = 5;
-    let terms = cx.cached(request, max_age_s).await;
+    let terms = cx.cached(request, TtlSecs(5)).await;
     render(cx, event_id, terms.as_deref(), zone).await
 }
 
@@ -20,13 +19,11 @@ pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
 pub type Fetched = Result<api::GetTermsResponse, Refusal>;
 
 pub(crate) async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
-    let request = api::GetTermsRequest { event_id, hold_id, ..Default::default() };
-    cx.call(request).await
+    cx.call(api::GetTermsRequest { event_id, hold_id, ..Default::default() }).await
 }
 
 pub(crate) async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
-    let request = api::GetTermsRequest { event_id, order_id, ..Default::default() };
-    cx.call(request).await
+    cx.call(api::GetTermsRequest { event_id, order_id, ..Default::default() }).await
 }
 
 /// Returns the deadline for a full refund, if the event has moved since the hold was placed.
@@ -49,7 +46,7 @@ pub(crate) fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u
     };
     if let Some(until_ms) = until_ms {
         text += " ";
-        text += &cx.tf("pending.changed.refund", &[("time", &cx.date_time(until_ms, zone))]);
+        text += &cx.tf_time("pending.changed.refund", until_ms, zone);
     }
     ui::notice(Tone::Warning, &text)
 }
@@ -88,6 +85,7 @@ pub async fn render(
         }
     };
     let is_event_wide = terms.tickets.iter().all(|set| set.places.is_empty());
+    // The event's offer refines the wording, if it can be read.
     let mut final_types = Vec::new();
     let mut are_all_final = false;
     let mut until_end = "terms.until_end";
@@ -131,13 +129,13 @@ pub async fn render(
     html! {
         ul.facts.terms {
             @if let Some(until_ms) = terms.full_refund_until_ms.filter(|_| !is_free) {
-                li { (ui::icon("calendar")) span { (cx.tf("common.terms.moved", &[("time", &cx.date_time(until_ms, zone))])) } }
+                (ui::fact("calendar", cx.tf_time("common.terms.moved", until_ms, zone)))
             }
             @if !are_all_final { @for set in &terms.tickets { (writer.tickets(set)) } }
             @if !final_types.is_empty() {
-                li { (ui::icon("info")) span { (cx.tf("terms.final", &[("types", &final_types.join(cx.t("terms.comma")))])) } }
+                (ui::fact("info", cx.tf("terms.final", &[("types", &final_types.join(cx.t("terms.comma")))])))
             }
-            li { (ui::icon("gift")) span { (transfer) } }
+            (ui::fact("gift", transfer))
         }
     }
 }
@@ -163,7 +161,7 @@ impl Writer<'_> {
             @if terms.tickets.len() > 1 { li { b { (cx.tf(heading, &[("places", &places.join(cx.t("terms.comma")))])) } } }
             @if self.is_free {
                 @if let Some(last) = set.refunds.last() {
-                    li { (ui::icon("undo")) span { (self.sentence("terms.return_unpaid", last)) } }
+                    (ui::fact("undo", self.sentence("terms.return_unpaid", last)))
                 }
             } @else if let Some(last) = set.refunds.last() {
                 @for (at, tier) in (1..).zip(&set.refunds) {
@@ -176,12 +174,12 @@ impl Writer<'_> {
                     } }
                 }
             } @else if !is_postponed {
-                li { (ui::icon("undo")) span { (cx.t("common.terms.none")) } }
+                (ui::fact("undo", cx.t("common.terms.none")))
             }
             @if let Some(tier) = &set.exchange {
-                li { (ui::icon("swap")) span { (self.exchange(tier)) } }
+                (ui::fact("swap", self.exchange(tier)))
             } @else if !is_postponed {
-                li { (ui::icon("swap")) span { (cx.t("terms.no_exchange")) } }
+                (ui::fact("swap", cx.t("terms.no_exchange")))
             }
         }
     }
@@ -226,12 +224,10 @@ impl Writer<'_> {
         let minutes_before_start = tier.before_ms.map(|ms| ms.div_ceil(60_000));
         match (tier.until_ms, minutes_before_start) {
             (None, None) => cx.t(self.until_end).into(),
-            (Some(until_ms), None) if !self.is_event_wide => {
-                cx.tf("terms.until_unused", &[("time", &cx.date_time(until_ms, self.zone))])
-            }
+            (Some(until_ms), None) if !self.is_event_wide => cx.tf_time("terms.until_unused", until_ms, self.zone),
             // The time depends on the ticket, such as the day of a festival.
             (Some(_), None) => cx.t(self.until_end).into(),
-            (Some(until_ms), _) => cx.tf("terms.until", &[("time", &cx.date_time(until_ms, self.zone))]),
+            (Some(until_ms), _) => cx.tf_time("terms.until", until_ms, self.zone),
             (None, Some(0)) => cx.t("terms.until_start").into(),
             (None, Some(minutes)) if minutes.is_multiple_of(1_440) => cx.tn("terms.days", minutes / 1_440),
             (None, Some(minutes)) if minutes.is_multiple_of(60) => cx.tn("terms.hours", minutes / 60),

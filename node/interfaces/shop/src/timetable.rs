@@ -5,8 +5,6 @@ use onsale_units::visit::{TicketTimes, Visit};
 use crate::offer::Sale;
 use crate::prelude::*;
 
-const INVENTORY_TTL_S: u64 = 1;
-
 /// Returns the time at a stop, with its date if the train has run past midnight.
 pub fn time(cx: &Context, event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
     let (zone, start_ms) = (event.time_zone.as_str(), event.starts_at_ms);
@@ -16,7 +14,7 @@ pub fn time(cx: &Context, event: &api::Event, line: &api::GetInventoryResponse, 
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
 pub(crate) async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
-    let line = cx.inventory(event.event_id, INVENTORY_TTL_S).await.ok()?;
+    let line = cx.inventory(event.event_id, TtlSecs(1)).await.ok()?;
     let label = |name: &str| {
         let stop = line.stops.iter().position(|stop| stop == name)?;
         let stop_name = cx.name(event, name);
@@ -48,7 +46,6 @@ pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Eve
     spanning(&sale.event, &times)
 }
 
-/// Returns the event with the times of these tickets.
 pub(crate) fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
     spanning(event, &ticket_times(tickets))
 }
@@ -80,7 +77,7 @@ pub(crate) async fn extend_to_arrivals(
     if tickets.iter().all(|it| it.departs_ms == 0) {
         return;
     }
-    let Ok(line) = cx.inventory(event.event_id, INVENTORY_TTL_S).await else {
+    let Ok(line) = cx.inventory(event.event_id, TtlSecs(1)).await else {
         return;
     };
     for ticket in tickets {

@@ -167,7 +167,6 @@ impl RequestTokens {
     }
 }
 
-/// Returns the value that follows the expiry.
 fn unexpired(content: &[u8], now_ms: u64) -> Result<&[u8], Error> {
     let (expiry, value) = content.split_first_chunk::<8>().ok_or(Error::BadLink)?;
     if u64::from_be_bytes(*expiry) <= now_ms {

@@ -1,7 +1,7 @@
-//! The running total of every picker. Its script sends the form's fields with `quote`, the picker reads them as it would
-//! for a hold, and the engine prices that selection.
+//! The running total of every picker. The page's script sends the form's fields with the parameter `quote`. The picker
+//! reads them as it would for a hold, and the engine prices that selection.
 //!
-//! A quote is a read on any replica, and buyers who choose alike share one through the cache.
+//! A quote is a read on any replica, and buyers with the same selection share one through the cache.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,30 @@ use futures::future::try_join_all;
 use serde_json::json;
 
 use crate::checkout::{Selection, limit_code_attempts};
-use crate::offer::Sale;
+use crate::offer::{SEASON_MEMBER, Sale};
 use crate::prelude::*;
 use crate::sign_in;
 
-const QUOTE_TTL_S: u64 = 2;
+/// A guest is counted by address at checkout, so in a quote one key stands for all guests.
+const GUEST_KEY: [u8; 16] = [1; 16];
+
+/// Fees and taxes are rounded for the whole order, so it may cost two minor units more for each further ticket.
+pub(crate) fn rounding_tolerance(tickets: i64) -> i64 {
+    2 * (tickets - 1)
+}
+
+/// Adds up a form's prices, each given as `PRICE:ORDER_FEES` with a number of tickets. Every price includes the order
+/// fees, which are charged only once.
+pub(crate) fn sum_shown_prices(shown: &[(&str, u32)]) -> Option<i64> {
+    let (mut total, mut order_fees) = (0_i64, 0);
+    for &(entry, count) in shown {
+        let (price, fees) = entry.split_once(':')?;
+        let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
+        total = total.checked_add(price.checked_sub(fees)?.checked_mul(count.into())?)?;
+        order_fees = fees.max(order_fees);
+    }
+    total.checked_add(order_fees)
+}
 
 pub(crate) fn is_requested(cx: &Context) -> bool {
     !cx.is_post() && cx.has("quote")
@@ -37,10 +56,7 @@ pub async fn reply(cx: &Context, sale: &Sale, selection: Result<Selection, Error
     let priced = Box::pin(priced).await;
     Ok(Response::json(&match priced {
         Ok((total, true)) => json!({ "text": sale.money(cx, total), "total": total }),
-        Ok((total, false)) => {
-            let text = cx.tf("seats.from", &[("price", &sale.money(cx, total))]);
-            json!({ "text": text })
-        }
+        Ok((total, false)) => json!({ "text": cx.tf("seats.from", &[("price", &sale.money(cx, total))]) }),
         Err(Error::Refused(refusal)) => json!({ "is_wrong_code": refusal.is("UNKNOWN_CODE") }),
         Err(_) => json!({}),
     }))
@@ -53,7 +69,6 @@ pub async fn quote(
     selection: &Selection,
     lines: Vec<api::QuoteLine>,
 ) -> Result<i64, Refusal> {
-    // A guest is counted by address at checkout, so one key stands for all guests.
     let buyer = sale.offer.has_discounts_per_buyer.then(|| sign_in::person(cx)).flatten();
     let mut request = api::QuoteTicketsRequest {
         lines,
@@ -62,9 +77,9 @@ pub async fn quote(
         member: if selection.other_event_ids.is_empty() {
             sale.viewer.clone().unwrap_or_default().class
         } else {
-            "season".into()
+            SEASON_MEMBER.into()
         },
-        buyer: Bytes::copy_from_slice(&buyer.unwrap_or([1; 16])),
+        buyer: Bytes::copy_from_slice(&buyer.unwrap_or(GUEST_KEY)),
         ..Default::default()
     };
     // The script sends `accepted` from the page that reports a price rise.
@@ -72,7 +87,7 @@ pub async fn quote(
     let mut quotes = Vec::new();
     for &event_id in [&selection.event_id].into_iter().chain(&selection.other_event_ids) {
         request.event_id = event_id;
-        quotes.push(cx.cached_prices(request.clone(), QUOTE_TTL_S, risen_total));
+        quotes.push(cx.cached_prices(request.clone(), TtlSecs(2), risen_total));
     }
     let quotes = try_join_all(quotes).await?;
     let prices = quotes.iter().flat_map(|quote| &quote.price);
@@ -82,6 +97,7 @@ pub async fn quote(
 /// Returns the lines of a quote, and `false` if the engine may yet choose a dearer section.
 async fn lines(cx: &Context, sale: &Sale, selection: &Selection) -> Option<(Vec<api::QuoteLine>, bool)> {
     let (categories, mut is_exact) = (&sale.offer.categories, true);
+    // The number of tickets by category, section and ticket type.
     let mut counts = BTreeMap::<((u32, Option<u32>), &str), u32>::new();
     for line in &selection.lines {
         // The category and the section of each ticket.
@@ -104,9 +120,9 @@ async fn lines(cx: &Context, sale: &Sale, selection: &Selection) -> Option<(Vec<
                             || best.sections.is_empty() && it.has_seats && it.tickets > 0
                     })
                     .map(|it| (sale.price(category, Some(it.section)), it.section));
-                let (least, most) = priced.clone().min().zip(priced.max())?;
-                is_exact &= least.0 == most.0;
-                vec![(category, Some(least.1))]
+                let ((lowest, cheapest_section), (highest, _)) = priced.clone().min().zip(priced.max())?;
+                is_exact &= lowest == highest;
+                vec![(category, Some(cheapest_section))]
             }
         };
         let types = line.tickets.iter().flat_map(|it| std::iter::repeat_n(it.ticket_type.as_str(), it.count as usize));

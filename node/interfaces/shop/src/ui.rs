@@ -55,6 +55,19 @@ pub fn notice(tone: Tone, text: impl Render) -> Markup {
     html! { div class={ "notice " (tone.class()) } role=[role] { (icon(symbol)) div { (text) } } }
 }
 
+pub fn error_notice(message: Option<&str>) -> Markup {
+    html! { @if let Some(message) = message { (notice(Tone::Danger, message)) } }
+}
+
+/// Renders an item of a `ul.facts`.
+pub fn fact(symbol: &str, text: impl Render) -> Markup {
+    html! { li { (icon(symbol)) span { (text) } } }
+}
+
+pub fn back_link(url: &str, label: &str) -> Markup {
+    html! { p { a.button.quiet href=(url) { (icon("left")) (label) } } }
+}
+
 pub fn badge(tone: Tone, text: impl Render) -> Markup {
     html! { span class={ "badge " (tone.class()) } { (text) } }
 }
@@ -66,7 +79,6 @@ pub(crate) fn paragraphs(text: &str) -> Markup {
     html! { div.prose { @for lines in paragraphs { p dir="auto" { (lines.join("\n")) } } } }
 }
 
-/// Stands in for a list that has nothing to show.
 pub(crate) fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
     html! { div.empty { span.status-mark { (icon(symbol)) } h2 { (title) } (body) } }
 }
@@ -107,12 +119,12 @@ pub(crate) fn event_header(cx: &Context, event: &api::Event) -> Markup {
     let picture = media.find(|medium| {
         !medium.upload_id.is_empty() && (medium.language.is_empty() || cx.language().matches(&medium.language))
     });
-    let picture = picture.map(|medium| format!("/pictures/{}/{}", event.event_id, medium.upload_id));
+    let picture = picture.map(|medium| picture_path(event.event_id, &medium.upload_id));
     html! {
         div.event-header {
             (poster(event, picture.as_deref()))
             div {
-                a href={ (cx.url("/e/")) (event.event_id) } { (cx.title(event)) }
+                a href=(cx.event_url(event.event_id)) { (cx.title(event)) }
                 p { span { (cx.event_dates(event)) } " " span { (cx.venue_and_city(event)) } }
             }
         }
@@ -127,7 +139,7 @@ pub(crate) fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> 
         counts.extend((1..=tickets_max.min(40)).map(|n| cx.tn("seats.tickets", n)));
         counts.join("|")
     });
-    // An addition changes the price of the whole basket, which the checkout shows.
+    // Adding tickets changes the price of the whole basket, which the checkout shows.
     let is_quoted = is_quoted && cx.value("basket").is_empty();
     html! {
         div.grow.total id="total" role="status" data-counts=(counts) data-quoted[is_quoted] {
@@ -135,6 +147,10 @@ pub(crate) fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> 
         }
         script type="module" src=(crate::assets::url("total.js")) {}
     }
+}
+
+pub(crate) fn picture_path(event_id: u64, upload_id: &str) -> String {
+    format!("/pictures/{event_id}/{upload_id}")
 }
 
 #[cfg(test)]

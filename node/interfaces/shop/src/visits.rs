@@ -86,8 +86,9 @@ impl Visits {
 pub(crate) fn of_request(head: &Parts) -> Option<(u64, Stage)> {
     let visit = of_path(head.uri.path()).filter(|_| head.method == Method::GET)?;
     let text = |name: &str| head.headers.get(name).and_then(|it| it.to_str().ok());
+    let (_, stage) = visit;
     // Choosing a section or a day loads the picker again, and so does its script for a quote.
-    let is_repeat = visit.1 == Stage::Picker
+    let is_repeat = stage == Stage::Picker
         && (text("referer").and_then(of_path) == Some(visit)
             || head.uri.query().is_some_and(|it| it.contains("quote=")));
     let is_prefetch = ["sec-purpose", "purpose", "x-purpose", "x-moz"].into_iter().any(|name| text(name).is_some());

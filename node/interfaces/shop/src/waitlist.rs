@@ -66,7 +66,7 @@ async fn add(cx: &Context, sale: &Sale) -> Result<(), Error> {
             cx.has("from").then(|| api::Trip { from_stop: cx.value("from").into(), to_stop: cx.value("to").into() });
         path = place::path(cx, event_id, &request.hold_id);
     }
-    let mut contact = join::contact(cx, &email, cx.absolute_url(path));
+    let mut contact = sign_in::contact(cx, &email, cx.absolute_url(path));
     contact.buyer_check = sign_in::buyer_check(cx, &email);
     request.contact = Some(contact);
     cx.call(request).await.map_err(|it| explain(cx, it))?;
@@ -74,7 +74,7 @@ async fn add(cx: &Context, sale: &Sale) -> Result<(), Error> {
 }
 
 fn explain(cx: &Context, refusal: Refusal) -> Error {
-    if refusal.is("PHASE_FORBIDS") { Error::Invalid(cx.t("waitlist.available").into()) } else { refusal.into() }
+    if refusal.is("PHASE_FORBIDS") { cx.invalid("waitlist.available") } else { refusal.into() }
 }
 
 /// A long calendar offers only its next slots.
@@ -86,27 +86,18 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
         return Ok(Markup::default());
     }
     let event = &sale.event;
-    let request = api::GetInventoryRequest {
-        event_id: event.event_id,
-        trip: None,
-        // A party may wait for any slot.
-        slot_day: None,
-    };
-    let max_age_s = 5;
-    let inventory = cx.cached(request, max_age_s).await?;
+    // A party may wait for any slot.
+    let request = api::GetInventoryRequest { event_id: event.event_id, trip: None, slot_day: None };
+    let inventory = cx.cached(request, TtlSecs(5)).await?;
     let stops = Vec::from_iter(inventory.stops.iter().map(|it| (it.clone(), cx.name(event, it).to_owned())));
-    if let [first, .., last] = &stops[..] {
+    if let [(first, _), .., (last, _)] = &stops[..] {
         return Ok(html! { div.columns {
-            (ui::select(cx, "from", cx.t("kinds.from"), &stops[..stops.len() - 1], &first.0))
-            (ui::select(cx, "to", cx.t("kinds.to"), &stops[1..], &last.0))
+            (ui::select(cx, "from", cx.t("kinds.from"), &stops[..stops.len() - 1], first))
+            (ui::select(cx, "to", cx.t("kinds.to"), &stops[1..], last))
         } });
     }
-    let mut sections = Vec::from_iter(
-        inventory
-            .sections
-            .iter()
-            .filter(|it| (it.is_on_sale || it.next_batch_ms > 0) && it.kind() != api::SectionKind::Addition),
-    );
+    let mut sections = Vec::from_iter(&inventory.sections);
+    sections.retain(|it| (it.is_on_sale || it.next_batch_ms > 0) && it.kind() != api::SectionKind::Addition);
     sections.sort_by_key(|it| it.starts_ms);
     sections.truncate(CHOICES_MAX);
     if sections.len() < 2 {
@@ -126,7 +117,7 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
 async fn show(cx: &Context, sale: &Sale, error: Option<String>) -> Reply {
     let (event, max) = (&sale.event, party_max(sale));
     let is_done = cx.has("done") && error.is_none();
-    let event_url = cx.url(format!("/e/{}", event.event_id));
+    let event_url = cx.event_url(event.event_id);
     let title = if !sale.offer.sends_email {
         cx.t("queue.waitlist.unavailable")
     } else if is_done {
@@ -166,18 +157,17 @@ async fn show(cx: &Context, sale: &Sale, error: Option<String>) -> Reply {
                 h1 { (title) }
                 p.muted { (note) }
                 @if sale.offer.tickets > 0 { (ui::notice(Tone::Info, html! { a href=(event_url) { (cx.t("queue.waitlist.available")) } })) }
-                @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+                (ui::error_notice(error.as_deref()))
                 (cx.form(cx.path(), html! {
                     (choices)
-                    div.row.between { b { (cx.t("queue.party")) } (ui::stepper(cx, "party", cx.t("queue.party"), max.min(2), 1, max)) }
-                    (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254))
+                    div.row.between { b { (cx.t("queue.party")) } (ui::stepper(cx, "party", cx.t("queue.party"), max.min(2), 1..=max)) }
+                    (Field::email(cx, cx.t("queue.email")).required())
                     button.button.primary.wide id="join" { (title) }
                 }))
             }
         }
     };
-    let status = if error.is_some() { 422 } else { 200 };
     let page = Page::new(cx, format!("{title} · {}", cx.title(event)));
-    let page = page.event(event.event_id).narrow().status(status);
+    let page = page.event(event.event_id).narrow().rejected_if(error.is_some());
     page.show(body).await
 }

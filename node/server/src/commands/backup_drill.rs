@@ -22,8 +22,7 @@ pub struct Args {
 
 pub fn run(args: Args) -> anyhow::Result<()> {
     let scratch = args.scratch.unwrap_or_else(std::env::temp_dir);
-    let config = args.source.config.as_deref().map(Config::read);
-    let config = config.transpose()?;
+    let config = args.source.config.as_deref().map(Config::read).transpose()?;
     let recovery = args.source.recovery()?;
     drill_with(
         || Ok(args.source.open(recovery.as_ref())?.0),

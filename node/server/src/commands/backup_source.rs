@@ -81,9 +81,11 @@ impl Source {
         }
     }
 
+    /// Opens a backup that was set up in the console, from the node's copy of its settings.
     fn open_stored(&self, config: &Config) -> anyhow::Result<Backup> {
         let (data_dir, from) = (&config.node.data_dir, self.from.as_deref());
-        let master = MasterKeyFile::new(&config.privacy, data_dir, false)?;
+        let is_shared = false;
+        let master = MasterKeyFile::new(&config.privacy, data_dir, is_shared)?;
         let private_hosts = config.backup.private_hosts(&config.notifications.allow_private);
         self.list(&onsale_platform::backup::stored::open_stored_backup(data_dir, &master, &private_hosts, from)?)
     }

@@ -69,20 +69,17 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             let now_s = now_s();
             let authorities = Authorities::make(&dir, &cluster, now_s)?;
             for id in 1..=nodes {
-                let path = authorities.issue_node(id, &hosts, now_s)?;
-                let path = path.display().to_string();
+                let path = authorities.issue_node(id, &hosts, now_s)?.display().to_string();
                 println!("node {id}: tls.directory = {path:?}");
             }
             let ca_cert = dir.join(onsale_tls::directory::NODE_CA_FILE);
             println!(
-                "CA certificate for clients: {} (pass it to ctl with --ca-cert or \
-                 ONSALE_CA_CERT)",
+                "CA certificate for clients: {} (pass it to ctl with --ca-cert or ONSALE_CA_CERT)",
                 ca_cert.display()
             );
         }
         Command::Node { id, dir, hosts } => {
-            let path = Authorities::read(&dir)?.issue_node(id, &hosts, now_s())?;
-            let path = path.display().to_string();
+            let path = Authorities::read(&dir)?.issue_node(id, &hosts, now_s())?.display().to_string();
             println!("node {id}: tls.directory = {path:?}");
         }
         Command::Caller { key_id, dir } => {
@@ -91,11 +88,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         }
         Command::Accept { invitation, from, dir } => {
             let files = onsale_api::invitation::accept(&invitation, &from, &dir)?;
-            println!(
-                "wrote {files} files to {}. Set tls.directory to this path and start the \
-                 node",
-                dir.display()
-            );
+            println!("wrote {files} files to {}. Set tls.directory to this path and start the node", dir.display());
         }
     }
     Ok(())

@@ -42,7 +42,6 @@ impl KeyFile {
         }
     }
 
-    /// Tests the key and prints the result.
     pub(super) fn test(
         &self,
         config: Option<&Config>,
@@ -115,7 +114,7 @@ pub(super) fn try_keys(keys: &[[u8; 32]], data: &EncryptedSamples) -> anyhow::Re
 
 #[cfg(test)]
 mod tests {
-    use onsale_core::ids::PartnerId;
+    use onsale_core::ids::{PartnerId, SaleId};
     use onsale_engine::master_key::mail_context;
 
     use super::*;
@@ -125,8 +124,8 @@ mod tests {
         let mut data = EncryptedSamples::default();
         assert!(KeyFile::default().test(None, None, &data).is_ok());
         let master = MasterKeys::new(&[1; 32]);
-        let envelope = master.encrypt_person(5, PartnerId(1), &Default::default()).unwrap();
-        data.samples.insert((5, master.id()), envelope.into());
+        let envelope = master.encrypt_person(SaleId(5), PartnerId(1), &Default::default()).unwrap();
+        data.samples.insert((SaleId(5), master.id()), envelope.into());
         assert!(KeyFile::default().test(None, None, &data).is_err());
         assert!(KeyFile::default().after_restore(None, None, &data).is_ok());
     }
@@ -136,8 +135,8 @@ mod tests {
         let master = MasterKeys::new(&[1; 32]);
         let (mut contacts, mut secrets) = (EncryptedSamples::default(), EncryptedSamples::default());
         assert_eq!(needed_keys(&contacts), None);
-        let envelope = master.encrypt_person(5, PartnerId(1), &Default::default()).unwrap();
-        contacts.samples.insert((5, master.id()), envelope.into());
+        let envelope = master.encrypt_person(SaleId(5), PartnerId(1), &Default::default()).unwrap();
+        contacts.samples.insert((SaleId(5), master.id()), envelope.into());
         let server = secrets.map.mail_servers.entry(String::new()).or_default();
         let password = master.encrypt_secret(&mail_context(server), "a").unwrap();
         server.encrypted_password = password.into();

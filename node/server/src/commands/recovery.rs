@@ -1,4 +1,4 @@
-//! Reads a recovery file, and gives a restored node the keys from it.
+//! Reads a *recovery file*, which the console saves with a backup's location and keys, and installs those keys.
 
 use std::fs;
 use std::io::Write as _;
@@ -18,7 +18,8 @@ pub(super) struct Recovery {
     settings: BackupDestination,
     /// `None` if the backup is encrypted under the master key.
     backup_key: Option<[u8; 32]>,
-    is_from_file: bool,
+    /// The backup was set up in the configuration file, not in the console.
+    is_in_node_config: bool,
     pub master_keys: Vec<[u8; 32]>,
 }
 
@@ -34,7 +35,7 @@ impl Recovery {
                 master_keys: file.master_keys.iter().map(key).collect::<Option<_>>()?,
                 backup_key: if file.backup_key.is_empty() { None } else { Some(key(&file.backup_key)?) },
                 settings: file.destination,
-                is_from_file: file.is_from_file,
+                is_in_node_config: file.is_from_file,
             })
         };
         parse().with_context(|| {
@@ -48,7 +49,7 @@ impl Recovery {
         if let Some(location) = moved_to {
             settings.location = location.into();
         }
-        if let Some(key) = self.backup_key.filter(|_| !self.is_from_file) {
+        if let Some(key) = self.backup_key.filter(|_| !self.is_in_node_config) {
             return Destination { settings, key }.open(None);
         }
         // The node's credentials may be newer than the file's, or come from its role.
@@ -66,7 +67,7 @@ impl Recovery {
     /// Fails if the last map in this file's backup shows that the cluster went on to another one.
     pub(crate) fn ensure_latest(&self, last: &Map) -> anyhow::Result<()> {
         let own = &self.settings;
-        if !self.is_from_file
+        if !self.is_in_node_config
             && let Some(next) = &last.backup
             && (&next.location, &next.endpoint) != (&own.location, &own.endpoint)
         {
@@ -82,7 +83,7 @@ impl Recovery {
     /// Fails if the backup was set in the lost configuration file, and the new one would leave the node without it.
     pub(crate) fn ensure_continued(&self, last: &Map, config: &BackupConfig) -> anyhow::Result<()> {
         ensure!(
-            !self.is_from_file || config.is_on() || last.backup.is_some(),
+            !self.is_in_node_config || config.is_on() || last.backup.is_some(),
             "the restored node would sell without a backup, because its configuration file lacks the old one's \
              [backup] table. Nothing was changed. Add that table, with to = {:?} and any credentials, and repeat this",
             self.settings.location

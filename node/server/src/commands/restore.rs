@@ -75,8 +75,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     };
     if let Some(number) = args.source.generation.filter(|_| !args.accept_data_loss && !args.no_fence) {
         let newest = Source { generation: None, ..args.source.clone() }.open(recovery.as_ref())?.0.location();
+        let (_, newest_number) = generations::split(&newest);
         ensure!(
-            generations::split(&newest).1 <= number,
+            newest_number <= number,
             "the cluster has run since generation {number}, and its later orders are in {newest}. They would be lost, \
              and their seats sold again. Nothing was changed. Omit --generation, or pass --accept-data-loss"
         );

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use onsale_admin::logging::{self, Logs};
+use onsale_admin::logging::Logs;
 
 use crate::config::Config;
 
@@ -23,11 +23,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     onsale_shop::install_translations(&super::languages::load(&config.notifications.languages_dir)?);
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
     config.http.metrics_need_key |= config.https.enabled;
-    let logs = Logs::start(&logging::Settings {
-        filter: config.node.log_filter.clone(),
-        format: config.node.log_format.clone(),
-        lines_per_s: config.node.log_lines_per_s,
-    })?;
+    let logs = Logs::start(&config.node.log_settings())?;
     disable_huge_pages();
     // The single-threaded runtime needs no cross-thread wake-ups and runs tasks in order, so responses are batched.
     let mut builder = if config.node.threads == 1 {

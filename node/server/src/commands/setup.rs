@@ -1,5 +1,5 @@
-//! `onsale setup`: configures and starts the packaged service under a domain, and lets its owner in. It is safe to
-//! repeat. `onsale reset-sign-in` is the way back in.
+//! `onsale setup`: configures and starts the packaged service under a domain, and invites its owner. It is safe to
+//! repeat. `onsale reset-sign-in` helps an operator who is locked out.
 
 mod files;
 mod owner;
@@ -78,6 +78,7 @@ pub fn reset_sign_in(args: ResetArgs) -> anyhow::Result<()> {
 pub fn run(args: Args) -> anyhow::Result<()> {
     ensure!(rustix::process::geteuid().is_root(), "the setup needs root. Run it with sudo");
     ensure!(Path::new(CONFIG_DIR).is_dir(), "{CONFIG_DIR} does not exist. Install the Debian package first");
+    // Plan and check the new configuration.
     let file = Path::new(CONFIG_FILE);
     let old_text = file.exists().then(|| Config::read_text(file)).transpose()?;
     let old = Config::parse(old_text.as_deref().unwrap_or_default(), file)?;
@@ -94,8 +95,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         && !plan.changes.is_empty()
         && let Some(old_text) = &old_text
     {
-        try_first(old_text, &plan.text)?;
+        obtain_certificates_first(old_text, &plan.text)?;
     }
+    // Save it, start the service, and invite the owner.
     files::save(old_text.as_deref(), &plan)?;
     if !old.https.enabled {
         crate::founding::request(&Path::new(DATA_DIR).join(&config.node.data_dir))?;
@@ -120,7 +122,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
 
 /// Obtains the certificates that a working shop will need, before its URLs change. Otherwise, a mistyped domain would
 /// send buyers, with the links to their orders, to a stranger.
-fn try_first(old_text: &str, new_text: &str) -> anyhow::Result<()> {
+fn obtain_certificates_first(old_text: &str, new_text: &str) -> anyhow::Result<()> {
     let config = Config::validate(new_text, CONFIG_FILE.as_ref())?;
     let mut needed = main_hosts(&config)?;
     needed.retain(|host| !is_current(&store(&config), host));
@@ -212,9 +214,9 @@ fn is_current(store: &Store, host: &str) -> bool {
 /// Waits for the result of the node's next attempt, unless the CA's limits delay that.
 fn await_certificate(store: &Store, host: &str, earlier: &Failures) -> anyhow::Result<()> {
     let paused_until_s = |failures: &Failures| {
-        let (now, soon_s) = (now_s(), START_TIMEOUT.as_secs());
-        let retry_s = failures.retry_at_s(now, true);
-        (retry_s > now + soon_s).then_some(retry_s)
+        let (now, is_restart) = (now_s(), true);
+        let retry_s = failures.retry_at_s(now, is_restart);
+        (retry_s > now + START_TIMEOUT.as_secs()).then_some(retry_s)
     };
     let has_result = wait(CERTIFICATE_TIMEOUT, || {
         let failures = store.failures(host);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use futures::FutureExt as _;
-use onsale_admin::logging::{self, Logs};
+use onsale_admin::logging::Logs;
 use onsale_api::setting::check_address;
 use onsale_cluster::components::Net;
 use onsale_cluster::production::Tcp;
@@ -60,16 +60,17 @@ pub struct Args {
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
-    let config = args.config.as_deref().map(Config::read).transpose()?;
-    let mut config = config.unwrap_or_default();
+    let mut config = args.config.as_deref().map(Config::read).transpose()?.unwrap_or_default();
     if args.print_secret {
-        let file = MasterKeyFile::new(&config.privacy, &config.node.data_dir, false).ok();
+        let is_shared = false;
+        let file = MasterKeyFile::new(&config.privacy, &config.node.data_dir, is_shared).ok();
         let master = file.and_then(|file| file.open_offline().ok()).context(
             "cannot read the master key. Run this command where the node runs, with its --config, after opening its shop once",
         )?;
         println!("{}", onsale_delivery::links::secret(&master));
         return Ok(());
     }
+    // Options override the file's settings.
     let section = &mut config.shop;
     for (setting, option) in [
         (&mut section.address, &args.listen),
@@ -98,11 +99,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         "the shop needs a secret that all its instances share. Run `onsale shop --print-secret` on a node, and set \
          ONSALE_SHOP_SECRETS"
     );
-    let logs = Logs::start(&logging::Settings {
-        filter: config.node.log_filter,
-        format: config.node.log_format,
-        lines_per_s: config.node.log_lines_per_s,
-    })?;
+    let logs = Logs::start(&config.node.log_settings())?;
     let directory = match (&args.languages_dir, config.notifications.languages_dir.as_str()) {
         (Some(directory), _) => directory.as_str(),
         // A node's configuration may be in use on a machine that has none of its files.

@@ -150,12 +150,10 @@ impl AccountTest {
     async fn close_unpaid(&self) -> anyhow::Result<()> {
         let terms = self.terms(0)?;
         self.begin(&terms).await?;
-        let status = self.client.poll_status(terms.clone()).await;
-        let status = status.context("cannot query a payment")?;
+        let status = self.client.poll_status(terms.clone()).await.context("cannot query a payment")?;
         ensure!(status.is_open, "a payment that was just started is not open");
         for _ in 0..2 {
-            let status = self.client.close(terms.clone()).await;
-            let status = status.context("cannot close a payment")?;
+            let status = self.client.close(terms.clone()).await.context("cannot close a payment")?;
             ensure!(status.charges.is_empty(), "the provider reports a charge for an unpaid payment");
         }
         println!("ok: started, queried and closed {}", terms.id);
@@ -179,8 +177,7 @@ impl AccountTest {
         let query = || self.client.poll_status(terms.clone());
         let outcome = self.poll(query, |status| !status.is_open).await;
         // Closing cancels an unpaid payment. For a paid one, it must report the same charge.
-        let closed = self.client.close(terms.clone()).await;
-        let closed = closed.context("cannot close the payment")?;
+        let closed = self.client.close(terms.clone()).await.context("cannot close the payment")?;
         let [charge] = &closed.charges[..] else {
             ensure!(
                 !closed.is_processing,

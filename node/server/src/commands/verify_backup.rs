@@ -21,8 +21,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     print(&report)?;
     ensure!(
         report.holes.is_empty(),
-        "the backup has gaps or damaged files. Only the periods listed above can be \
-         restored"
+        "the backup has gaps or damaged files. Only the periods listed above can be restored"
     );
     // The logs of a running cluster's backup end at different times, so this is no failure.
     for note in block_on(partial_work(&backup))? {

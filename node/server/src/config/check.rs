@@ -7,7 +7,7 @@ use std::path::Path;
 
 use onsale_api::setting::invalid_setting;
 
-use super::{Config, Founder};
+use super::Config;
 
 pub use onsale_api::setting::SettingError;
 pub(crate) use onsale_api::setting::check_address;
@@ -24,8 +24,7 @@ where
         return Ok(());
     }
     let (min, max) = allowed.into_inner();
-    let reason = format!("must be {min} to {max}, but is {value}");
-    Err(invalid_setting(key, reason))
+    Err(invalid_setting(key, format!("must be {min} to {max}, but is {value}")))
 }
 
 /// Calls `range` for `section.key`, and uses that path as the key's name.
@@ -63,8 +62,7 @@ impl Config {
         let (certificate, key) = (&self.tls.certificate, &self.tls.key);
         let is_empty = |path: &Path| path.as_os_str().is_empty();
         if is_empty(certificate) != is_empty(key) {
-            let reason = "must be set together with tls.key";
-            return Err(invalid_setting("tls.certificate", reason));
+            return Err(invalid_setting("tls.certificate", "must be set together with tls.key"));
         }
         if !self.tls.is_on() && !is_empty(certificate) {
             let reason = "is required by tls.certificate. Create the directory with `onsale certs init`";
@@ -104,8 +102,7 @@ impl Config {
             // optional.
             if !issuer.client_id.is_empty() {
                 if !onsale_auth::issuer::flow::is_secure(name) {
-                    let reason = format!("must begin with https://, but is {name:?}");
-                    return Err(invalid_setting(&key("issuer"), reason));
+                    return Err(invalid_setting(&key("issuer"), format!("must begin with https://, but is {name:?}")));
                 } else if issuer.keys.is_empty() {
                     continue;
                 }
@@ -148,8 +145,7 @@ impl Config {
             match &provider.account {
                 None => check_address(&key("address"), &provider.address)?,
                 Some(_) if !provider.address.is_empty() || !provider.decimals.is_empty() => {
-                    let reason = "cannot be combined with address or decimals";
-                    return Err(invalid_setting(&key("account"), reason));
+                    return Err(invalid_setting(&key("account"), "cannot be combined with address or decimals"));
                 }
                 Some(account) => (account.check())
                     .map_err(|(name, reason)| invalid_setting(&key(&format!("account.{name}")), reason))?,
@@ -163,8 +159,7 @@ impl Config {
                 return Err(invalid_setting(&key("title"), reason));
             }
             if provider.secret.len() < SECRET_MIN {
-                let reason = format!("must have at least {SECRET_MIN} characters");
-                return Err(invalid_setting(&key("secret"), reason));
+                return Err(invalid_setting(&key("secret"), format!("must have at least {SECRET_MIN} characters")));
             }
         }
         Ok(())
@@ -187,10 +182,8 @@ impl Config {
         for (key, name) in [("node.site", &node.site), ("node.zone", &node.zone)] {
             let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
             if name.len() > 63 || !name.bytes().all(is_plain) {
-                let reason = format!(
-                    "must be at most 63 letters, digits, dots, dashes and underscores, but \
-                     is {name:?}"
-                );
+                let reason =
+                    format!("must be at most 63 letters, digits, dots, dashes and underscores, but is {name:?}");
                 return Err(invalid_setting(key, reason));
             }
         }
@@ -213,28 +206,22 @@ impl Config {
         if !cluster.join.is_empty() {
             check_address("cluster.join", cluster.join_address())?;
             if cluster.join.trim().starts_with("https://") && !self.tls.is_on() {
-                let reason = format!(
-                    "{:?} requires TLS. Set tls.directory, or use host:port without \
-                     https://",
-                    cluster.join
-                );
+                let reason =
+                    format!("{:?} requires TLS. Set tls.directory, or use host:port without https://", cluster.join);
                 return Err(invalid_setting("cluster.join", reason));
             }
             if !cluster.founders.is_empty() {
                 return Err(invalid_setting(
                     "cluster.join",
-                    "cannot be combined with cluster.founders: a node either founds a \
-                     cluster or joins one",
+                    "cannot be combined with cluster.founders: a node either founds a cluster or joins one",
                 ));
             }
         }
         self.check_founders()?;
-        let alone = cluster.founders.len() <= 1 && cluster.join.is_empty();
-        if !alone && cluster.secret.is_empty() && !self.tls.is_on() && !self.has_loopback_peers() {
+        if !cluster.is_single_node() && cluster.secret.is_empty() && !self.tls.is_on() && !self.has_loopback_peers() {
             return Err(invalid_setting(
                 "cluster.secret",
-                "must be set when TLS is off, or anyone who can reach the peer address is \
-                 accepted as a node",
+                "must be set when TLS is off, or anyone who can reach the peer address is accepted as a node",
             ));
         }
         Ok(())
@@ -265,22 +252,13 @@ impl Config {
         {
             return Err(invalid_setting(
                 name,
-                format!(
-                    "other nodes cannot connect to {address}. Use a specific IP address or host \
-                     name"
-                ),
+                format!("other nodes cannot connect to {address}. Use a specific IP address or host name"),
             ));
         }
         let node = &self.node;
-        let this = Founder {
-            id: node.id,
-            peer_address: node.peer_address.clone(),
-            partner_address: node.partner_address.clone(),
-            http_address: node.http_address.clone(),
-        };
         match founders.iter().find(|founder| founder.id == node.id) {
             None => Err(invalid_setting(key, format!("must include this node (node.id = {})", node.id))),
-            Some(listed) if *listed != this => {
+            Some(listed) if *listed != node.as_founder() => {
                 Err(invalid_setting(key, format!("the addresses of node {} differ from those in [node]", node.id)))
             }
             Some(_) => Ok(()),
@@ -342,8 +320,7 @@ impl Config {
         range!(raft.entry_bytes_max, (64 << 10)..=(16 << 20))?;
         range!(raft.digest_entries, 1..=1_000_000)?;
         range!(log.segment_mib, 1..=1024)?;
-        // The shift converts MiB to bytes. For example, entries of up to 4 MiB need log files of at least 8 MiB.
-        if self.log.segment_mib << 20 < 2 * raft.entry_bytes_max as u64 {
+        if (log.segment_mib << 20) < 2 * raft.entry_bytes_max as u64 {
             return Err(invalid_setting(
                 "log.segment_mib",
                 format!("must be large enough for two entries (raft.entry_bytes_max = {})", raft.entry_bytes_max),

@@ -81,8 +81,7 @@ impl HttpsConfig {
     }
 
     fn check(&self, config: &Config) -> Result<(), SettingError> {
-        let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
-        if !is_alone || !config.shop.enabled {
+        if !config.cluster.is_single_node() || !config.shop.enabled {
             let reason = "needs a single node that runs the shop. Otherwise, use a reverse proxy";
             return Err(invalid_setting("https.enabled", reason));
         }

@@ -13,7 +13,7 @@ use super::store::{Certificate, Failures, now_s};
 const SLEEP_S_MAX: u64 = 60;
 /// Let's Encrypt issues five certificates a week for the same name.
 const DUPLICATE_PAUSE_S: u64 = 2 * 86_400;
-/// The limits of the time between two requests for the authority's advice. The least also passes after a new
+/// The limits of the time between two requests for the authority's advice. The minimum also applies after a new
 /// certificate, so that bad advice cannot cause a stream of orders.
 const ADVICE_PAUSE_S_MIN: u64 = 3_600;
 const ADVICE_PAUSE_S_MAX: u64 = 6 * 3_600;
@@ -23,6 +23,7 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Subjects>) 
     let (mut failures, mut is_restart) = (store.failures(name), true);
     // A certificate is served even while a full disk keeps it from being stored.
     let mut unsaved: Option<String> = None;
+    // The renewal time that the certificate authority advises, and when to ask it again.
     let (mut advised_s, mut ask_at) = (u64::MAX, Instant::now());
     loop {
         if let Some(pem) = unsaved.take()

@@ -33,8 +33,7 @@ pub struct Store(PathBuf);
 
 impl Store {
     pub fn new(data_dir: &Path, acme_directory: &str) -> Store {
-        let name = acme_directory.trim_start_matches("https://");
-        let name = name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+        let name = acme_directory.trim_start_matches("https://").replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         Store(data_dir.join("https").join(name))
     }
 

@@ -30,7 +30,7 @@ pub(crate) fn own_shop(config: &ShopConfig) -> OwnShop {
 
 fn renew(path: &str, secrets: &[Vec<u8>], target: Option<LinkTarget>) -> Option<String> {
     let target = target.map(|it| Target {
-        event_id: it.event_id,
+        event_id: it.event_id.0,
         order_id: it.order_id,
         email_changes: it.email_changes,
         gift_place: it.gift_place,

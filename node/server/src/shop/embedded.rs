@@ -62,7 +62,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         return Ok(());
     }
     // The shop uses the node's clock, whose confirmed time lags until a clock jump has been confirmed.
-    let [apparent, confirmed] = [node.cluster.clock(); 2].map(Arc::clone);
+    let (apparent, confirmed) = (Arc::clone(node.cluster.clock()), Arc::clone(node.cluster.clock()));
     let clock = onsale_shop::HostClock {
         now_ms: Box::new(move || apparent.now_ms()),
         confirmed_ms: Box::new(move || confirmed.confirmed_ms()),
@@ -93,7 +93,7 @@ fn links(settings: &onsale_shop::Config) -> ShopLinks {
         url: settings.public_url.clone(),
         is_public: settings.is_published(),
         secret: settings.secrets.first().cloned(),
-        preview_path: onsale_shop::preview_path,
+        preview_path: |secret, event, until| onsale_shop::preview_path(secret, event.0, until),
     }
 }
 
@@ -240,8 +240,7 @@ impl Node {
 
 async fn connect(in_process: mpsc::Sender<InboundConnection>) -> io::Result<Box<dyn Io>> {
     let (client, server) = tokio::io::duplex(BUFFER_BYTES);
-    let result = in_process.send(InboundConnection::plain(server)).await;
-    result.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+    in_process.send(InboundConnection::plain(server)).await.map_err(|_| io::ErrorKind::ConnectionRefused)?;
     Ok(Box::new(client))
 }
 

@@ -1,5 +1,5 @@
-//! The steps between a node's start and its first sale: a replacement fences its predecessor off, and every node names
-//! the store in which it looks for a fence against itself.
+//! Keeps two clusters from selling the same seats. A restored cluster writes a fence into the old one's backup store,
+//! and every node checks its own store, its *witness*, for a fence before it sells.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,7 +42,7 @@ pub(super) async fn replace_predecessor(config: &Config, cluster: &Cluster, halt
     tracing::error!(why, "cannot fence off the old cluster in its backup yet, and keeps trying: keep it switched off");
     unfenced.start_anyway()?;
     spawn(async move {
-        // Its comparison may count what this node has written since, so only the next attempt can ask.
+        // The pending attempt may count this node's own writes as the old cluster's, so its result is ignored.
         if is_pending {
             attempt.await.ok();
         }

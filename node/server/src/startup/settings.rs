@@ -65,27 +65,20 @@ pub(super) fn founders(config: &Config) -> Vec<Founder> {
     if !config.cluster.founders.is_empty() || !config.cluster.join.is_empty() {
         return config.cluster.founders.clone();
     }
-    let node = &config.node;
-    vec![Founder {
-        id: node.id,
-        peer_address: node.peer_address.clone(),
-        partner_address: node.partner_address.clone(),
-        http_address: node.http_address.clone(),
-    }]
+    vec![config.node.as_founder()]
 }
 
 pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -> anyhow::Result<Settings> {
-    let is_alone = config.cluster.founders.len() <= 1 && config.cluster.join.is_empty();
     // Whether all nodes run on this machine, and so can share one master key file.
-    let is_shared = is_alone || config.has_loopback_peers();
+    let is_shared = config.cluster.is_single_node() || config.has_loopback_peers();
     let master = MasterKeyFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
-    // The archive of finished events. Older names call it the `shelf`, and archived events *resting*.
+    // The directory of archived events.
     let dir = config.node.data_dir.join("resting");
     let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
     let master = Arc::new(master);
     let archive = archive.with_master_key(Arc::clone(&master));
     Ok(Settings {
-        shelf: (config.sale.archive_after_s > 0).then(|| Arc::new(archive) as _),
+        archive: (config.sale.archive_after_s > 0).then(|| Arc::new(archive) as _),
         master,
         cluster: cluster_config(config, seed),
         sales: actors_config(config),
@@ -113,23 +106,16 @@ pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -
 
 fn cluster_config(config: &Config, seed: u64) -> onsale_cluster::Config {
     let raft = &config.raft;
+    let convert = |Founder { id, peer_address, partner_address, http_address }| onsale_cluster::Founder {
+        id,
+        peer_address,
+        partner_address,
+        http_address,
+    };
     onsale_cluster::Config {
         node_id: config.node.id,
-        founders: founders(config)
-            .into_iter()
-            .map(|founder| onsale_cluster::Founder {
-                id: founder.id,
-                peer_address: founder.peer_address,
-                partner_address: founder.partner_address,
-                http_address: founder.http_address,
-            })
-            .collect(),
-        this: onsale_cluster::Founder {
-            id: config.node.id,
-            peer_address: config.node.peer_address.clone(),
-            partner_address: config.node.partner_address.clone(),
-            http_address: config.node.http_address.clone(),
-        },
+        founders: founders(config).into_iter().map(convert).collect(),
+        this: convert(config.node.as_founder()),
         listen_address: config.node.peer_address.clone(),
         secret: peer_secret(config, seed),
         sale_groups: config.cluster.sale_groups,

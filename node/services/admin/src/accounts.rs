@@ -16,14 +16,14 @@ impl LocalNode {
     pub fn agent_of(&self, caller: &Caller) -> Option<u32> {
         // A caller may have lost its key since, or have no partner while it lacks a second factor.
         let map = self.map();
-        let stored = map.keys.get(&caller.key_id).map(|key| key.partner);
-        let mut partners = caller.sells_as.map(|it| it.0.0).into_iter().chain(stored);
+        let key_partner = map.keys.get(&caller.key_id).map(|key| key.partner);
+        let mut partners = caller.sells_as.map(|(partner, _)| partner.0).into_iter().chain(key_partner);
         partners.find(|id| map.sellers.owner(*id).is_some())
     }
 
     /// Returns `http.public_url`, or else `fallback`, or else this node's address. A request's `Host` is never used.
     pub fn console_url(&self, fallback: &str) -> String {
-        let urls = [self.parts.settings.console_url.as_str(), fallback];
+        let urls = [self.public_url(), fallback];
         if let Some(url) = urls.into_iter().find(|url| !url.is_empty()) {
             return url.into();
         }
@@ -36,9 +36,8 @@ impl LocalNode {
     /// Refuses a key that would last longer than the key that makes it. An end time of 0 means never.
     pub fn must_not_outlive(&self, caller: &Caller, until_ms: u64) -> Result<(), Problem> {
         let map = self.map();
-        let own_key = map.keys.get(&caller.key_id);
-        let own = own_key.and_then(|key| key.access.as_ref());
-        let ends_ms = own.map_or(0, |access| access.until_ms);
+        let access = map.keys.get(&caller.key_id).and_then(|key| key.access.as_ref());
+        let ends_ms = access.map_or(0, |access| access.until_ms);
         // A caller whose access never ends may choose any end. For other callers, the range excludes 0 (never).
         if ends_ms == 0 || (1..=ends_ms).contains(&until_ms) {
             return Ok(());

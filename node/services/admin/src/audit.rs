@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use onsale_api::call::Answer;
 use onsale_cluster::author;
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_log::v1::ExtendTrail;
@@ -32,10 +32,9 @@ impl LocalNode {
     }
 
     /// Records a read of personal data in the audit log. Call this before showing the data.
-    pub async fn audit_read(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
-        let numbers = Vec::new();
-        let note = Service::NoteReading { reading, numbers };
-        self.run_service(event_id, IdempotencyKey(0), note).await.map(drop)
+    pub async fn audit_read(&self, event_id: SaleId, reading: DisclosureKind) -> Answer<()> {
+        let note = Service::NoteReading { reading, numbers: Vec::new() };
+        self.run_service(event_id, IdempotencyKey::NONE, note).await.map(drop)
     }
 
     /// Makes a change whose audit record names the unsafe `choices` in it, if there are any.

@@ -15,7 +15,14 @@ use crate::LocalNode;
 use crate::type_erased::blocking;
 
 #[derive(Default)]
-pub struct Followed {
+pub struct State {
+    pub service: OnceLock<Arc<BackupService>>,
+    pub applied: tokio::sync::Mutex<Applied>,
+}
+
+/// How far this node has applied the backup settings in the cluster map.
+#[derive(Default)]
+pub struct Applied {
     /// The settings that were last applied and copied without an error.
     pub settings: Option<PutBackup>,
     pub running: Option<Destination>,
@@ -23,8 +30,10 @@ pub struct Followed {
 }
 
 impl LocalNode {
+    /// Returns whether the operator has yet to download a recovery file for the current settings and master key.
     pub fn needs_recovery_file(&self) -> bool {
         let map = self.map();
+        // `None` if no file is needed, and 0 if none was downloaded.
         let saved_key_id = match self.backup_in_file() {
             // An unfinished upgrade cannot record a download, and a standby site may have a store of its own.
             Some(_) if map.log_level() < level::PROTECTED_BACKUPS || map.is_standby(self.parts.cluster.node_id()) => {
@@ -43,7 +52,7 @@ impl LocalNode {
     pub fn backup_status(&self) -> BoxFuture<'_, BackupStatus> {
         Box::pin(async move {
             let mut status = BackupStatus { state: "off".into(), ..Default::default() };
-            let Some(service) = self.backup.service.get().cloned() else {
+            let Some(service) = self.backup_service() else {
                 return status;
             };
             if self.has_backup() {
@@ -58,11 +67,11 @@ impl LocalNode {
             } else {
                 self.map().backup.as_ref().map(without_secrets)
             };
-            // A failing directory may hang.
-            if let Some(shown) =
-                status.destination.clone().filter(|_| matches!(status.state.as_str(), "starting" | "working"))
+            if let Some(destination) = status.destination.clone()
+                && matches!(status.state.as_str(), "starting" | "working")
             {
-                let is_same = blocking(move || service.is_on_data_disk(&shown.location));
+                // A failing directory may hang.
+                let is_same = blocking(move || service.is_on_data_disk(&destination.location));
                 status.is_on_data_disk = matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
             }
             status.blocks_sales = self.guards_first_sale() && crate::first_sale::obstacle(&status).is_some();
@@ -100,10 +109,4 @@ pub fn without_secrets(stored: &PutBackup) -> BackupDestination {
         secret_access_key: String::new(),
         keep_days: Some(stored.keep_days),
     }
-}
-
-#[derive(Default)]
-pub struct State {
-    pub service: OnceLock<Arc<BackupService>>,
-    pub followed: tokio::sync::Mutex<Followed>,
 }

@@ -24,7 +24,7 @@ pub fn organiser(name: Option<String>, caller: &Caller) -> Result<Option<String>
 pub fn auth_problem(error: Refused) -> Problem {
     let reason = match error {
         // The node cannot tell yet whether the key is valid.
-        Refused::Unknown => Reason::NotReady,
+        Refused::NotReady => Reason::NotReady,
         _ => Reason::Unauthenticated,
     };
     Problem::new(reason, error)

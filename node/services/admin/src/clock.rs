@@ -1,6 +1,7 @@
 //! Reads the node's clock, which an operator must confirm after a jump.
 
 use onsale_api::responses::ClockState;
+use onsale_core::features::Feature;
 
 use crate::LocalNode;
 
@@ -11,10 +12,10 @@ impl LocalNode {
         self.parts.components.wall.confirmed_ms()
     }
 
-    /// Returns the later time by which events date their records, while the time is provisional.
+    /// After a clock jump that is not confirmed yet, returns the system time, with which events date their records.
     pub fn unconfirmed_ms(&self) -> Option<u64> {
-        let is_dated = || onsale_core::features::Feature::ProvisionalDates.is_active_at(self.map().log_level());
-        (!self.parts.components.wall.is_confirmed() && is_dated()).then(|| self.now_ms())
+        let is_provisional = !self.parts.components.wall.is_confirmed();
+        (is_provisional && Feature::ProvisionalDates.is_active_at(self.map().log_level())).then(|| self.now_ms())
     }
 
     pub fn clock_state(&self) -> ClockState {

@@ -57,17 +57,15 @@ pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
     }
 }
 
-/// The result of a successful command, with the seats that it affected.
 pub struct Executed {
     pub applied: responses::Applied,
     pub seats: SeatRuns,
 }
 
 impl LocalNode {
-    /// Runs a [`Service`] command, such as a refund or a scan, on the event's sale.
     pub fn run_service(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         service: Service,
     ) -> BoxFuture<'_, Answer<responses::Applied>> {
@@ -77,35 +75,33 @@ impl LocalNode {
     /// Runs a command on the event's sale, whichever node leads it.
     pub async fn command(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         command: Command<'_>,
     ) -> Answer<responses::Applied> {
-        let executed = self.command_with_seats(event_id, key, command).await?;
-        Ok(executed.applied)
+        Ok(self.command_with_seats(event_id, key, command).await?.applied)
     }
 
-    /// Like [`LocalNode::command`], but also returns the affected seats.
     pub async fn command_with_seats(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         command: Command<'_>,
     ) -> Answer<Executed> {
-        let operator = (OPERATOR, NO_CHANNEL);
-        self.command_as(operator, event_id, key, command).await
+        self.command_as((OPERATOR, NO_CHANNEL), event_id, key, command).await
     }
 
     /// Returns a UUIDv7, for a command that the node sends by itself.
     pub fn fresh_key(&self) -> anyhow::Result<IdempotencyKey> {
-        let unique = u64::from_le_bytes(onsale_auth::secret::random()?) >> 2;
-        Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(unique)))
+        let (version, variant) = (7_u128 << 76, 2_u128 << 62);
+        let random = u64::from_le_bytes(onsale_auth::secret::random()?) >> 2;
+        Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | version | variant | u128::from(random)))
     }
 
     /// Cancels an order on behalf of the partner that sold it.
     pub fn cancel_order(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         order: OrderId,
     ) -> BoxFuture<'_, Answer<responses::Applied>> {
@@ -123,7 +119,7 @@ impl LocalNode {
     pub fn command_as<'a>(
         &'a self,
         (partner, channel): (PartnerId, ChannelId),
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         command: Command<'a>,
     ) -> BoxFuture<'a, Answer<Executed>> {
@@ -145,7 +141,7 @@ impl LocalNode {
         })
     }
 
-    async fn submit_request(&self, event_id: u64, request: &Request<'_>) -> Answer<Executed> {
+    async fn submit_request(&self, event_id: SaleId, request: &Request<'_>) -> Answer<Executed> {
         let (key, mut records) = (request.key, Vec::new());
         let encoded = record::encode(request, &mut records).ok();
         match encoded.and_then(|()| self.with_principal(records.into())) {
@@ -154,10 +150,9 @@ impl LocalNode {
         }
     }
 
-    /// Runs a command that is already encoded.
     pub fn run_encoded(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         record: Bytes,
     ) -> BoxFuture<'_, Result<Executed, Problem>> {
@@ -169,13 +164,11 @@ impl LocalNode {
 
     /// Runs several encoded commands in order. Each succeeds or fails on its own. Another request can run between two
     /// of them only if they fall into different log entries.
-    pub fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> BoxFuture<'_, Result<Vec<Outcome>, Problem>> {
+    pub fn submit_all(&self, event_id: SaleId, records: Vec<Bytes>) -> BoxFuture<'_, Result<Vec<Outcome>, Problem>> {
         Box::pin(async move {
             let records = records.into_iter().map(|record| self.with_principal(record));
             let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
-            let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
-            let outcomes = gateway.execute_all(SaleId(event_id), &records, deadline);
-            Ok(outcomes.await)
+            Ok(self.parts.gateway.execute_all(event_id, &records, Instant::now() + RETRY_TIMEOUT).await)
         })
     }
 
@@ -187,11 +180,10 @@ impl LocalNode {
         }
     }
 
-    async fn submit(&self, event_id: u64, key: IdempotencyKey, records: Bytes) -> Result<Executed, Problem> {
+    async fn submit(&self, event_id: SaleId, key: IdempotencyKey, records: Bytes) -> Result<Executed, Problem> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         let (calls, reply) = Calls::one(records, deadline);
-        let (gateway, traced) = (&self.parts.gateway, trace::current());
-        gateway.submit(SaleId(event_id), calls, traced);
+        self.parts.gateway.submit(event_id, calls, trace::current());
         let outcome = reply.wait_until(deadline + ANSWER_GRACE).await;
         to_result(event_id, key, outcome)
     }
@@ -202,8 +194,7 @@ pub fn too_long() -> Problem {
     Problem::new(Reason::TooLarge, reason)
 }
 
-/// Converts a sale's answer to an API result.
-pub fn to_result(event_id: u64, key: IdempotencyKey, outcome: Outcome) -> Result<Executed, Problem> {
+pub fn to_result(event_id: SaleId, key: IdempotencyKey, outcome: Outcome) -> Result<Executed, Problem> {
     match outcome {
         Outcome::Done { log_index, done } => Ok(Executed {
             applied: responses::Applied {

@@ -1,4 +1,4 @@
-//! The defaults of a policy that depend on this node and on the organiser. `onsale_api::defaults` has the rest.
+//! Chooses the policy defaults that depend on this node and the organiser. `onsale_api::defaults` has the rest.
 
 use onsale_api::defaults;
 use onsale_delivery::dispatcher::NO_SERVER;
@@ -18,7 +18,7 @@ impl LocalNode {
         self.map().log_level() >= level::SAFE_DEFAULTS
     }
 
-    /// Trials on loopback, and the operator's own events, may leave the prices to partners.
+    /// Without an organiser or a public shop, a sale may open with no price list and leave the prices to partners.
     pub fn opening_needs_prices(&self, organiser: &str) -> bool {
         !organiser.is_empty() && self.providers().has_any_public_shop()
     }
@@ -52,7 +52,7 @@ impl LocalNode {
         }
     }
 
-    /// Returns the same for the next version of a stored policy.
+    /// Returns the defaults for editing a stored policy, in which an omitted key keeps its stored value.
     pub fn kept_defaults(&self, organiser: &str, policy: &Policy, options: &EventOptions) -> PolicyDefaults {
         self.policy_defaults(organiser).kept_by(policy, options)
     }

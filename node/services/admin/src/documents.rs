@@ -7,6 +7,7 @@ use onsale_actors::calls::reply_channel;
 use onsale_actors::codec::document;
 use onsale_api::call::Answer;
 use onsale_api::problem::{Problem, Reason};
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Request;
 use onsale_map::level;
 use onsale_map::level::Level;
@@ -20,7 +21,7 @@ use crate::commands::{ANSWER_GRACE, Executed, RETRY_TIMEOUT, to_result, too_long
 const ENTRY_OVERHEAD: usize = 128;
 
 impl LocalNode {
-    pub(crate) async fn submit_document(&self, event_id: u64, request: &Request<'_>) -> Answer<Executed> {
+    pub(crate) async fn submit_document(&self, event_id: SaleId, request: &Request<'_>) -> Answer<Executed> {
         let handle = self.leading_replica(event_id)?;
         let mut document = document::to_proto(request).map_err(|_| too_long())?;
         document.principal = self.principal().unwrap_or_default();

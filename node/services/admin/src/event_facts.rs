@@ -1,12 +1,14 @@
-//! Reads the facts about an event that head every report.
+//! Reads what every report needs to know about its event, such as the name, start and time zone.
 
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::call::{Answer, Refusal};
+use onsale_api::problem::Reason;
 use onsale_api::table::Provenance;
 use onsale_api::text::time_text;
+use onsale_core::ids::SaleId;
 use onsale_reports::EventFacts;
 
 use crate::LocalNode;
@@ -29,7 +31,7 @@ impl LocalNode {
     }
 
     /// Returns an event's facts without its seating plan, which is costly to unpack.
-    pub fn event_facts(&self, event_id: u64) -> BoxFuture<'_, Answer<(SaleHandle, EventFacts)>> {
+    pub fn event_facts(&self, event_id: SaleId) -> BoxFuture<'_, Answer<(SaleHandle, EventFacts)>> {
         Box::pin(async move {
             let replica = self.replica(event_id)?;
             let entry = self.event_entry(event_id)?;
@@ -49,10 +51,10 @@ impl LocalNode {
     }
 
     /// Returns `None` for an event that only another node can read.
-    pub async fn local_event_facts(&self, event_id: u64) -> Answer<Option<(SaleHandle, EventFacts)>> {
+    pub async fn local_event_facts(&self, event_id: SaleId) -> Answer<Option<(SaleHandle, EventFacts)>> {
         match self.event_facts(event_id).await {
             Err(Refusal::Elsewhere { .. }) => Ok(None),
-            Err(Refusal::Problem(problem)) if problem.reason == "NO_LEADER" => Ok(None),
+            Err(Refusal::Problem(problem)) if problem.is(Reason::NoLeader) => Ok(None),
             read => read.map(Some),
         }
     }

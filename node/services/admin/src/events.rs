@@ -23,30 +23,28 @@ use crate::refusals::{creation_unfinished, internal};
 
 impl LocalNode {
     /// Returns who can open an event that is a draft, or `None` if it is published.
-    pub fn draft_access(&self, event_id: u64) -> Option<DraftAccess> {
-        DraftAccess::of(&self.map().listings.get(&event_id)?.0)
+    pub fn draft_access(&self, event_id: SaleId) -> Option<DraftAccess> {
+        DraftAccess::of(&self.map().listings.get(&event_id.0)?.0)
     }
 
-    pub fn performance(&self, event_id: u64) -> Answer<Performance> {
-        let performance = Performance::in_map(&self.map(), event_id);
-        Ok(performance.ok_or_else(|| Problem::unknown_event(event_id))?)
+    pub fn performance(&self, event_id: SaleId) -> Answer<Performance> {
+        Ok(Performance::in_map(&self.map(), event_id).ok_or_else(|| Problem::unknown_event(event_id))?)
     }
 
-    pub fn zone(&self, event_id: u64) -> Zone {
+    pub fn zone(&self, event_id: SaleId) -> Zone {
         self.performance(event_id).unwrap_or_default().zone
     }
 
     /// Returns the event's time zone, or `None` if neither its details nor its listing imply one.
     pub fn zone_of(&self, entry: &SaleEntry) -> Option<Zone> {
-        onsale_api::performance::zone_of(&entry.details, &self.listed_zone(entry.sale_id))
+        onsale_api::performance::zone_of(&entry.details, &self.listed_zone(SaleId(entry.sale_id)))
     }
 
-    pub fn listed_zone(&self, event_id: u64) -> String {
-        let map = self.map();
-        let zone = map.listings.get(&event_id).map(|it| it.0.zone.clone());
-        zone.unwrap_or_default()
+    pub fn listed_zone(&self, event_id: SaleId) -> String {
+        self.map().listings.get(&event_id.0).map(|it| it.0.zone.clone()).unwrap_or_default()
     }
 
+    /// Records the event's present organiser and time zone as valid until `until_ms`, unless that time is covered.
     pub fn past_period(&self, entry: &SaleEntry, until_ms: u64) -> Option<PastPeriod> {
         (until_ms > entry.past_until_ms()).then(|| PastPeriod {
             until_ms,
@@ -55,8 +53,8 @@ impl LocalNode {
         })
     }
 
-    /// Returns the parts of a period, oldest first, each in the time zone that it had. With an `organiser`, returns only
-    /// those that belong to it.
+    /// Splits a period wherever the event changed its organiser or time zone. Returns the parts oldest first, and with
+    /// an `organiser` only that one's.
     pub fn period_parts(
         &self,
         entry: &SaleEntry,
@@ -77,16 +75,14 @@ impl LocalNode {
         Ok(parts)
     }
 
-    pub fn event_entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
-        let map = self.map();
-        let entry = map.sales.get(&event_id).cloned();
-        entry.ok_or_else(|| Problem::unknown_event(event_id))
+    pub fn event_entry(&self, event_id: SaleId) -> Result<SaleEntry, Problem> {
+        self.map().sales.get(&event_id.0).cloned().ok_or_else(|| Problem::unknown_event(event_id))
     }
 
     /// Returns this node's replica, or a redirect to the leader if it is missing or still catching up.
-    pub fn replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub fn replica(&self, event_id: SaleId) -> Answer<SaleHandle> {
         let router = self.router();
-        if let Some(handle) = router.assigned_replica(SaleId(event_id))
+        if let Some(handle) = router.assigned_replica(event_id)
             && router.has_caught_up(&handle)
         {
             return Ok(handle);
@@ -107,7 +103,7 @@ impl LocalNode {
     pub fn select_events(
         &self,
         caller: &Caller,
-        select: impl FnOnce(&EventIndex, Option<&str>) -> Vec<u64>,
+        select: impl FnOnce(&EventIndex, Option<&str>) -> Vec<SaleId>,
     ) -> Vec<SaleEntry> {
         let index = self.event_index();
         let mut events = index.newest_first(select(&index, caller.organiser.as_deref()));
@@ -121,12 +117,11 @@ impl LocalNode {
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
         let moving = self.map().assignments.get(&sale.sale_id).and_then(|it| it.moving);
-        let (zone, details) = (self.zone_of(sale), &sale.details);
-        let zone = zone.unwrap_or_default();
+        let (zone, details) = (self.zone_of(sale).unwrap_or_default(), &sale.details);
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {
             moving: moving.map(describe_move),
-            event_id: sale.sale_id,
+            event_id: SaleId(sale.sale_id),
             name: sale.name.clone(),
             venue: sale.venue.clone(),
             organiser: sale.organiser.clone(),
@@ -152,36 +147,34 @@ impl LocalNode {
     }
 
     /// Waits until this node's replica has every acknowledged change. A follower redirects to its leader.
-    pub fn read_barrier(&self, event_id: u64) -> BoxFuture<'_, Answer<()>> {
+    pub fn read_barrier(&self, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
-            let proof = self.replica(event_id)?.read_barrier().await;
-            proof.map(drop).map_err(|failure| self.read_failed(failure))
+            self.replica(event_id)?.read_barrier().await.map(drop).map_err(|failure| self.read_failed(failure))
         })
     }
 
-    pub fn read_layout(&self, event_id: u64) -> BoxFuture<'_, Answer<Layout>> {
+    pub fn read_layout(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Layout>> {
         Box::pin(async move {
-            let handle = self.replica(event_id)?;
-            let packed = handle.layout().await;
-            let packed = packed.map_err(|failure| self.read_failed(failure))?;
+            let packed = self.replica(event_id)?.layout().await.map_err(|failure| self.read_failed(failure))?;
             let (etag, map) = onsale_plan::layout_from_bytes(&packed).map_err(internal)?;
             Ok(Layout { etag, map })
         })
     }
 
-    pub fn dates_in_scope(&self, event_id: u64, organiser: &str, is_series: bool) -> Vec<u64> {
+    /// Returns the event alone or, with `is_series`, all of the organiser's events in its series.
+    pub fn events_in_scope(&self, event_id: SaleId, organiser: &str, is_series: bool) -> Vec<SaleId> {
         let map = self.map();
-        let Some(series) = map.series_of(event_id).filter(|_| is_series) else {
+        let Some(series) = map.series_of(event_id.0).filter(|_| is_series) else {
             return vec![event_id];
         };
-        let dates = map.series_members(series).map(|it| it.sale_id);
-        dates.filter(|id| map.sales.get(id).is_some_and(|it| it.organiser == organiser)).collect()
+        let ids = map.series_members(series).map(|it| SaleId(it.sale_id));
+        ids.filter(|id| map.sales.get(&id.0).is_some_and(|it| it.organiser == organiser)).collect()
     }
 
     /// Lists an event's series, without the performances of organisers that the caller may not see.
-    pub fn series(&self, caller: &Caller, event_id: u64) -> Answer<Series> {
+    pub fn series(&self, caller: &Caller, event_id: SaleId) -> Answer<Series> {
         let (entry, map) = (self.event_entry(event_id)?, self.map());
-        let series_id = map.series_of(event_id);
+        let series_id = map.series_of(event_id.0);
         let mut sales = match series_id {
             Some(id) => map.series_members(id).filter_map(|member| map.sales.get(&member.sale_id)).collect(),
             None => vec![&entry],
@@ -190,15 +183,19 @@ impl LocalNode {
         sales.sort_by_key(|sale| (sale.starts_at_ms, sale.sale_id));
         Ok(Series {
             series_id,
-            unfinished: sales.iter().map(|sale| sale.sale_id).filter(|id| self.require_set_up(*id).is_err()).collect(),
+            unfinished: sales
+                .iter()
+                .map(|sale| SaleId(sale.sale_id))
+                .filter(|id| self.require_set_up(*id).is_err())
+                .collect(),
             events: sales.into_iter().map(|sale| self.view(sale)).collect(),
         })
     }
 
     /// Refuses a performance that may still lack its prices, policy or blocked seats.
-    pub fn require_set_up(&self, event_id: u64) -> Result<(), Problem> {
+    pub fn require_set_up(&self, event_id: SaleId) -> Result<(), Problem> {
         let map = self.map();
-        let member = map.series.get(&event_id);
+        let member = map.series.get(&event_id.0);
         // The idempotency key of a performance's creation is stored until its last step, which clears it.
         if member.is_some_and(|member| !member.creation_key.is_empty()) {
             let reason =
@@ -209,17 +206,17 @@ impl LocalNode {
     }
 
     /// Returns this node's replica if it leads the event, or else a redirect to the leader.
-    pub fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub fn leading_replica(&self, event_id: SaleId) -> Answer<SaleHandle> {
         let entry = self.event_entry(event_id)?;
         let cluster = &self.parts.cluster;
-        match self.router().assigned_replica(SaleId(event_id)) {
+        match self.router().assigned_replica(event_id) {
             Some(handle) if cluster.leader(entry.group) == Some(cluster.node_id()) => Ok(handle),
             _ => Err(self.redirect_to_leader(entry.group)),
         }
     }
 
     /// Checks that an event belongs to an organiser. Any other event is reported as not found.
-    pub fn check_event_owner(&self, event_id: u64, organiser: &str) -> Result<(), Problem> {
+    pub fn check_event_owner(&self, event_id: SaleId, organiser: &str) -> Result<(), Problem> {
         if self.event_entry(event_id)?.organiser == organiser { Ok(()) } else { Err(Problem::unknown_event(event_id)) }
     }
 }

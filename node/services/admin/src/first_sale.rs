@@ -1,11 +1,12 @@
-//! Keeps a new installation with a public URL from opening its first real sale while one lost disk would end it.
+//! Requires a working backup before a public installation opens its first real sale.
 //!
-//! The check comes before everything that opens a sale, at once or later. The map records that it has passed, so no
-//! later failure of the backup stops a sale.
+//! The check precedes every command that opens a sale or schedules its opening. The cluster map records that it has
+//! passed (sales are then *cleared*), so no later failure of the backup stops a sale.
 
 use futures::future::BoxFuture;
 use onsale_api::backup::BackupStatus;
 use onsale_api::call::Answer;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::{Command, Service};
 use onsale_engine::providers::Providers;
 use onsale_engine::shops::is_public;
@@ -27,8 +28,8 @@ pub(crate) fn obstacle(status: &BackupStatus) -> Option<Message> {
     }
 }
 
-/// The built-in HTTPS always serves a shop. If only the console is public, nothing but the counter can sell, and a
-/// missing backup is just a problem.
+/// Returns whether a public shop or a remote partner can sell. The built-in HTTPS always serves a shop. A public
+/// console alone does not count, because only the counter sells there.
 fn sells_in_public(providers: &Providers, console_url: &str) -> bool {
     providers.has_any_public_shop() || providers.has_remote_partners() && is_public(console_url)
 }
@@ -49,14 +50,14 @@ impl LocalNode {
     }
 
     /// Returns whether a command needs [`LocalNode::clear_first_sale`].
-    pub(crate) fn would_open_first_sale(&self, event_id: u64, command: &Command<'_>) -> bool {
-        let guarded = || self.guards_first_sale().then(|| self.event_entry(event_id).ok()).flatten();
+    pub(crate) fn would_open_first_sale(&self, event_id: SaleId, command: &Command<'_>) -> bool {
+        let guarded_event = || self.guards_first_sale().then(|| self.event_entry(event_id).ok()).flatten();
         match command {
-            Command::OpenSale | Command::OpenRoom(_) => guarded().is_some_and(|event| !event.test_mode),
+            Command::OpenSale | Command::OpenRoom(_) => guarded_event().is_some_and(|event| !event.test_mode),
             Command::Service(service) => match &**service {
                 // The event may have an opening time or a waiting room.
-                Service::LeaveTestMode { .. } => guarded().is_some(),
-                Service::Reschedule { new } => guarded().is_some_and(|event| {
+                Service::LeaveTestMode { .. } => guarded_event().is_some(),
+                Service::Reschedule { new } => guarded_event().is_some_and(|event| {
                     let opens_at_ms = new.schedule.sale_opens_at_ms;
                     !event.test_mode && opens_at_ms.is_some_and(|it| it as i64 != event.details.sale_opens_at_ms)
                 }),

@@ -15,7 +15,7 @@ impl LocalNode {
                 && cluster.has_copied_uploads()
                 && !self.awaits_clock()
                 && !self.is_recovering_by_itself(),
-            stranger: (cluster.exclusion().map(|it| it.to_string())).or(cluster.sales_stop().map(|it| it.to_string())),
+            exclusion: cluster.exclusion().map(|it| it.to_string()).or(cluster.sales_stop().map(|it| it.to_string())),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
         }

@@ -3,6 +3,7 @@
 
 use onsale_api::call::{Answer, Caller};
 use onsale_core::ids::{ChannelId, PartnerId};
+use onsale_domain::orders::till::HOUSE_BOX_OFFICE;
 use onsale_log::v1::map_change::Change;
 use onsale_map::Partner;
 
@@ -10,10 +11,10 @@ use crate::LocalNode;
 use crate::commands::NO_CHANNEL;
 
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
-pub const SELLER: (PartnerId, ChannelId) = (onsale_domain::orders::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
+pub const SELLER: (PartnerId, ChannelId) = (HOUSE_BOX_OFFICE, NO_CHANNEL);
 
 pub fn partner() -> Partner {
-    Partner { id: SELLER.0.0, name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(), channel: SELLER.1.0 }
+    Partner { id: HOUSE_BOX_OFFICE.0, name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(), channel: NO_CHANNEL.0 }
 }
 
 impl LocalNode {
@@ -26,8 +27,7 @@ impl LocalNode {
 
     /// Adds the partner before its first sale, so that reports can name it.
     pub async fn add_house_box_office(&self, caller: &Caller) -> Answer<()> {
-        let cluster = &self.parts.cluster;
-        if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
+        if caller.sells_as == Some(SELLER) && !self.map().partners.contains_key(&HOUSE_BOX_OFFICE.0) {
             self.change_map(Change::PutPartner(partner().to_proto())).await?;
         }
         Ok(())

@@ -45,6 +45,7 @@ use std::sync::{Arc, OnceLock};
 
 use onsale_auth::shares::TenantSemaphore;
 use onsale_auth::{Authenticator, RateLimit};
+use onsale_core::ids::SaleId;
 use onsale_engine::providers::ProviderClient;
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::seat_names::SeatNames;
@@ -56,7 +57,7 @@ pub use self::settings::{Parts, Settings, ShopLinks};
 pub struct LocalNode {
     pub parts: Parts,
     /// An event's prices, policy and start depend on one another, so they change one at a time.
-    pub event_locks: Locks<u64>,
+    pub event_locks: Locks<SaleId>,
     /// Each organiser's files are parsed one at a time.
     parse_locks: Locks<String>,
     pub provider_client: ProviderClient,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_api::problem::Problem;
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
@@ -26,10 +27,9 @@ impl<K: Ord> Locks<K> {
 }
 
 impl LocalNode {
-    /// Parses a file of an event. See `parse_for`.
     pub async fn parse<T: Send + 'static>(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
         self.parse_for(&self.event_entry(event_id)?.organiser, work).await

@@ -84,26 +84,21 @@ impl Logs {
         self.spans.connect(tracer);
     }
 
-    /// Returns a task that periodically reports how many lines the rate limit has dropped.
     pub fn report_dropped_lines(&self) -> impl Future<Output = ()> + Send + 'static {
         limit::report(Arc::clone(&self.call_sites))
     }
 
     pub fn filter(&self) -> String {
-        self.lock().clone()
+        lock(&self.filter).clone()
     }
 
     /// Replaces the filter. An invalid one changes nothing.
     pub fn set_filter(&self, text: &str) -> Result<(), String> {
         let filter = EnvFilter::try_new(text).map_err(|error| error.to_string())?;
-        let mut current = self.lock();
+        let mut current = lock(&self.filter);
         (self.reload)(filter).map_err(|error| error.to_string())?;
         text.clone_into(&mut current);
         Ok(())
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, String> {
-        lock(&self.filter)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Loads and saves an organiser's column mappings, for imports and bank statements.
+//! Loads and saves an organiser's column mappings, for imports and bank statements. A mapping says what a spreadsheet's
+//! columns mean, and is saved for the file's *layout*, so that it applies to the next file with the same headings.
 
 use futures::future::BoxFuture;
 use onsale_api::call::Answer;
@@ -58,7 +59,7 @@ impl LocalNode {
             // A mapping that has outgrown the limit stays as it was, so the next file asks its questions again.
             if !is_unchanged && mapping.len() <= BYTES_MAX {
                 let command = Service::SaveMapping { layout, mapping };
-                self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
+                self.run_for_organiser(organiser, IdempotencyKey::NONE, command).await?;
             }
             Ok(())
         })
@@ -80,7 +81,7 @@ impl LocalNode {
             {
                 let mapping = serde_json::to_string(&ImportMapping { import_id: import_id.to_owned(), mapping });
                 let command = Service::SaveMapping { layout: layout.to_owned(), mapping: mapping.map_err(internal)? };
-                self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
+                self.run_for_organiser(organiser, IdempotencyKey::NONE, command).await?;
             }
             Ok(())
         })
@@ -93,7 +94,7 @@ impl LocalNode {
             let is_used = |json: &str| ImportMapping::read(json).is_some_and(|it| it.import_id == import_id);
             if let Some((layout, _)) = saved.iter().find(|(_, json)| is_used(json)) {
                 let command = Service::SaveMapping { layout: layout.clone(), mapping: Mapping::default().to_json() };
-                self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
+                self.run_for_organiser(organiser, IdempotencyKey::NONE, command).await?;
             }
             Ok(())
         })

@@ -2,12 +2,12 @@
 //! point of sale is *confined* to those of its partner.
 //!
 //! The HTTP layer calls `check_in_scope` for every path that refers to orders. Lists filter by `confined_to` and
-//! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
+//! `hides_lease`. A lease is stored as an order.
 
 use futures::future::BoxFuture;
 use onsale_api::call::{Answer, Caller};
 use onsale_api::problem::{Problem, Reason};
-use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::customers::Viewer;
@@ -87,7 +87,7 @@ impl LocalNode {
     pub fn check_in_scope<'a>(
         &'a self,
         caller: &'a Caller,
-        event_id: u64,
+        event_id: SaleId,
         subject: Subject,
     ) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
@@ -102,7 +102,7 @@ impl LocalNode {
     pub fn confined_to(
         &self,
         scope: Option<OrderScope>,
-        event_id: Option<u64>,
+        event_id: Option<SaleId>,
     ) -> BoxFuture<'_, Answer<Option<PartnerId>>> {
         Box::pin(async move {
             let Some(scope) = scope else {

@@ -21,10 +21,7 @@ impl LocalNode {
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
     pub fn ensure_organiser<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Answer<SaleId>> {
-        Box::pin(async move {
-            let id = self.organiser_client().ensure(name).await;
-            Ok(id.map_err(unavailable)?)
-        })
+        Box::pin(async move { Ok(self.organiser_client().ensure(name).await.map_err(unavailable)?) })
     }
 
     pub fn run_for_organiser<'a>(
@@ -35,17 +32,17 @@ impl LocalNode {
     ) -> BoxFuture<'a, Answer<Applied>> {
         Box::pin(async move {
             let id = self.ensure_organiser(name).await?;
-            author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
+            author::with_organiser(name, self.run_for_actor(id, key, command)).await
         })
     }
 
     /// Runs a command on an event or an organiser.
-    pub fn run_for_actor(&self, id: u64, key: IdempotencyKey, command: Service) -> BoxFuture<'_, Answer<Applied>> {
+    pub fn run_for_actor(&self, id: SaleId, key: IdempotencyKey, command: Service) -> BoxFuture<'_, Answer<Applied>> {
         Box::pin(async move {
             self.require_level(command.kind().about().level)?;
             let client = self.organiser_client();
-            match client.submit(SaleId(id), key, command).await {
-                onsale_actors::codec::answer::Answer::Failed { reason, .. } if SaleId(id).is_organiser() => {
+            match client.submit(id, key, command).await {
+                onsale_actors::codec::answer::Answer::Failed { reason, .. } if id.is_organiser() => {
                     Err(unavailable(reason).into())
                 }
                 answer => Ok(to_result(id, key, answer)?.applied),
@@ -55,9 +52,7 @@ impl LocalNode {
 
     /// Reads an organiser, including every acknowledged change.
     pub async fn query_organiser<Q: NumberedQuery>(&self, name: &str, query: &Q) -> Answer<Q::Output> {
-        let client = self.organiser_client();
-        let result = client.query(name, query, Freshness::Latest).await;
-        Ok(result.map_err(unavailable)?)
+        Ok(self.organiser_client().query(name, query, Freshness::Latest).await.map_err(unavailable)?)
     }
 
     /// Returns the organisers that have an actor, as far as the caller may see them.

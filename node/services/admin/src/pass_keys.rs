@@ -6,7 +6,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::{responses, timestamp};
 use onsale_auth::pass::{PassKey, PassKeys as _};
 use onsale_auth::secret::random;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::waiting_room::shuffle::Seed;
 use onsale_log::v1::map_change::Change;
 use onsale_map::PassKey as StoredKey;
@@ -29,7 +29,7 @@ impl LocalNode {
     /// Rotates the signing key. The new key is used once every node has it, and the previous one stays valid.
     pub async fn make_pass_key(&self) -> Answer<responses::PassKeyList> {
         let secret = random().map_err(internal)?;
-        let key = PassKey::new(secret, self.parts.components.wall.confirmed_ms());
+        let key = PassKey::new(secret, self.confirmed_ms());
         let put = StoredKey { key_id: key.key_id, secret: key.secret, public: key.public, made_at_ms: key.made_at_ms }
             .to_proto();
         self.change_map(Change::PutPassKey(put)).await?;
@@ -37,14 +37,15 @@ impl LocalNode {
     }
 
     /// Derives a room's shuffle seed. It is unpredictable, but the same for a retry.
-    pub async fn seed(&self, event_id: u64, key: IdempotencyKey) -> Answer<Seed> {
+    pub async fn seed(&self, event_id: SaleId, key: IdempotencyKey) -> Answer<Seed> {
         self.room_secret("onsale lobby seed of an event", event_id, key).await.map(Seed)
     }
 
+    /// Derives a secret for one request from the oldest signing key, which is created if there is none.
     pub fn room_secret<'a>(
         &'a self,
         purpose: &'a str,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
     ) -> BoxFuture<'a, Answer<[u8; 32]>> {
         Box::pin(async move {
@@ -59,7 +60,7 @@ impl LocalNode {
             let hash = Sha256::new()
                 .chain_update(purpose)
                 .chain_update(secret.secret)
-                .chain_update(event_id.to_be_bytes())
+                .chain_update(event_id.0.to_be_bytes())
                 .chain_update(key.0.to_be_bytes())
                 .finalize();
             Ok(hash.into())

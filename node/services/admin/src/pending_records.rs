@@ -27,7 +27,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_secs(2);
 /// The most files that one run of the node adds while the root group cannot record them.
-const LEFT_MAX: u64 = 10_000;
+const LEFTOVERS_MAX: u64 = 10_000;
 
 #[derive(Default)]
 pub(crate) struct PendingRecords {
@@ -35,7 +35,7 @@ pub(crate) struct PendingRecords {
     running: Mutex<BTreeSet<PathBuf>>,
     serial: AtomicU64,
     /// The files that calls have left since the directory was last read.
-    left: AtomicU64,
+    leftovers: AtomicU64,
 }
 
 /// The file of one call. Dropping it ends the call.
@@ -43,13 +43,13 @@ pub struct PendingRecord {
     node: Arc<LocalNode>,
     author: Arc<Author>,
     path: PathBuf,
-    is_owed: AtomicBool,
+    is_entry_missing: AtomicBool,
 }
 
 impl PendingRecord {
     /// Says whether the call needs an entry of its own that is not committed yet.
-    pub fn set_owed(&self, is_owed: bool) {
-        self.is_owed.store(is_owed, Ordering::Release);
+    pub fn set_entry_missing(&self, is_entry_missing: bool) {
+        self.is_entry_missing.store(is_entry_missing, Ordering::Release);
     }
 }
 
@@ -58,13 +58,13 @@ impl Drop for PendingRecord {
         let state = &self.node.pending_records;
         // A shutdown drops calls in the middle of their work.
         let is_interrupted = *self.node.parts.leaving.borrow() && !self.author.is_recorded();
-        let is_kept = self.is_owed.load(Ordering::Acquire) || is_interrupted;
+        let is_kept = self.is_entry_missing.load(Ordering::Acquire) || is_interrupted;
         if !is_kept {
             // If this fails, the call is recorded twice.
             _ = fs::remove_file(&self.path);
         }
         lock(&state.running).remove(&self.path);
-        state.left.fetch_add(u64::from(is_kept), Ordering::AcqRel);
+        state.leftovers.fetch_add(u64::from(is_kept), Ordering::AcqRel);
     }
 }
 
@@ -88,17 +88,17 @@ impl LocalNode {
     /// Stores a call's record before its work begins. Returns `None` if too many are waiting.
     pub async fn begin_audited_call(self: &Arc<Self>, author: &Arc<Author>) -> Option<Arc<PendingRecord>> {
         let state = &self.pending_records;
-        if state.left.load(Ordering::Acquire) >= LEFT_MAX {
+        if state.leftovers.load(Ordering::Acquire) >= LEFTOVERS_MAX {
             return None;
         }
         let name = format!("{}-{:09}", self.now_ms(), state.serial.fetch_add(1, Ordering::Relaxed));
         let path = self.parts.settings.pending_audit_dir.join(name);
         lock(&state.running).insert(path.clone());
         let (node, author) = (Arc::clone(self), Arc::clone(author));
-        let pending = Arc::new(PendingRecord { node, author, path, is_owed: AtomicBool::new(false) });
-        // The thread has a share, so a file that is written late is still deleted.
-        let share = Arc::clone(&pending);
-        let writing = blocking(move || write(&share.path, share.author.encoded()));
+        let pending = Arc::new(PendingRecord { node, author, path, is_entry_missing: AtomicBool::new(false) });
+        // The thread keeps the record alive, so a file that is written late is still deleted.
+        let record = Arc::clone(&pending);
+        let writing = blocking(move || write(&record.path, record.author.encoded()));
         if let Ok(Ok(Err(error))) = timeout(WRITE_TIMEOUT, writing).await {
             tracing::warn!(%error, "cannot store a request's audit record in advance, so a crash could lose it");
         }
@@ -107,14 +107,14 @@ impl LocalNode {
 
     /// Records the calls that an earlier run of the node, or a failed write, has left unrecorded.
     pub async fn run_pending_audit_records(self: Arc<Self>) {
-        let (state, mut is_due) = (&self.pending_records, true);
+        let (state, mut must_scan) = (&self.pending_records, true);
         while !*self.parts.leaving.borrow() {
             sleep(INTERVAL).await;
-            let left = state.left.load(Ordering::Acquire);
-            if (is_due || left > 0) && self.parts.cluster.ready() {
-                is_due = self.record_pending().await.is_none();
-                if !is_due {
-                    state.left.fetch_sub(left, Ordering::AcqRel);
+            let leftovers = state.leftovers.load(Ordering::Acquire);
+            if (must_scan || leftovers > 0) && self.parts.cluster.ready() {
+                must_scan = self.record_pending().await.is_none();
+                if !must_scan {
+                    state.leftovers.fetch_sub(leftovers, Ordering::AcqRel);
                 }
             }
         }

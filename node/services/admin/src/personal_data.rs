@@ -7,7 +7,7 @@ use onsale_actors::SaleHandle;
 use onsale_api::call::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::{Decryptor, MasterKeys};
 use onsale_engine::routing::Router as _;
@@ -15,22 +15,19 @@ use onsale_engine::routing::Router as _;
 use crate::LocalNode;
 
 impl LocalNode {
-    pub fn decryptor(&self, event_id: u64) -> Decryptor {
+    pub fn decryptor(&self, event_id: SaleId) -> Decryptor {
         Decryptor::unmasked(self.router().master_file(), event_id)
     }
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
     pub fn event_master_key<'a>(&'a self, replica: &'a SaleHandle) -> BoxFuture<'a, Answer<Option<Arc<MasterKeys>>>> {
         Box::pin(async move {
-            let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
-            if entry_count.await? == 0 {
+            if self.read(replica, |sale, _| sale.vault().live_count()).await? == 0 {
                 return Ok(None);
             }
-            let master = self.router().master_file().open();
-            let master = master.map_err(Problem::rejected)?;
+            let master = self.router().master_file().open().map_err(Problem::rejected)?;
             let id = master.id();
-            let check = self.read(replica, move |sale, _| sale.vault().check_master(id));
-            check.await?.map_err(Problem::rejected)?;
+            self.read(replica, move |sale, _| sale.vault().check_master(id)).await?.map_err(Problem::rejected)?;
             Ok(Some(master))
         })
     }
@@ -38,7 +35,7 @@ impl LocalNode {
     /// Encrypts a person's details. Fails if the event uses a different master key from this node's.
     pub fn encrypt_person<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         partner: PartnerId,
         person: &'a Person,
     ) -> BoxFuture<'a, Answer<Arc<Envelope>>> {

@@ -6,7 +6,7 @@ use onsale_api::responses;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::outcome::SeatRun;
 use onsale_domain::sale::HoldLookup;
-use onsale_plan::names::{SeatRange, seat_names};
+use onsale_plan::names::{Named, SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
 
 use crate::LocalNode;
@@ -16,10 +16,9 @@ use crate::commands::Executed;
 const PLACES_MAX: usize = 100;
 
 impl LocalNode {
-    /// Adds the names of the affected seats to a command's result.
     pub fn with_places(&self, Executed { applied, seats }: Executed) -> BoxFuture<'_, responses::Applied> {
         Box::pin(async move {
-            let sale = SaleId(applied.event_id);
+            let sale = applied.event_id;
             responses::Applied { places: truncate(self.places(sale, seats.as_slice()).await), ..applied }
         })
     }
@@ -53,10 +52,7 @@ impl LocalNode {
 
     /// Names seats from this node's copy of the plan. Returns nothing if there is no copy.
     async fn places(&self, sale: SaleId, runs: &[SeatRun]) -> Vec<responses::Place> {
-        match self.read_layout(sale.0).await {
-            Ok(layout) => places(&layout.map, runs),
-            Err(_) => Vec::new(),
-        }
+        self.read_layout(sale).await.map(|layout| places(&layout.map, runs)).unwrap_or_default()
     }
 }
 
@@ -71,7 +67,7 @@ pub fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
         let seats = SeatRange { section: run.section, first: run.first, count: run.count.into() };
         seat_names(map, seats)
     });
-    let place = |run: onsale_plan::names::Named<'_>| responses::Place {
+    let place = |run: Named<'_>| responses::Place {
         section: run.section.into(),
         row: run.row.into(),
         first: run.first.into(),
@@ -84,8 +80,7 @@ pub fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
 
 /// Adds the printed name of the seat to an error that identifies one by its index.
 pub fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
-    let metadata = &problem.in_the_way;
-    let number = |name: &str| metadata.get(name)?.parse::<u32>().ok();
+    let number = |name: &str| problem.in_the_way.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {
         return problem;
     };

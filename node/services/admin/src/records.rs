@@ -20,6 +20,8 @@ use crate::LocalNode;
 use crate::organisers::unavailable;
 use crate::refusals::rejected;
 
+/// A migration command is sent once its sessions have this size.
+const BATCH_BYTES: usize = 32 << 10;
 /// The most organisers that one request reads at a time.
 const CONCURRENCY: usize = 64;
 
@@ -56,7 +58,6 @@ impl LocalNode {
         })
     }
 
-    /// Runs a query for each owner, and returns the results with their names.
     pub async fn read_each<Q: RecordQuery>(
         &self,
         owners: Vec<String>,
@@ -86,21 +87,22 @@ impl LocalNode {
     {
         let owners = self.record_owners(only).into_iter();
         let (first, others) = owners.partition(|name| name == likely || name.is_empty());
-        let mut missing = Ok(None);
+        // If nobody has the record but an organiser is unavailable, the result is that error.
+        let mut not_found = Ok(None);
         for owners in [first, others] {
             for (owner, result) in self.read_each(owners, query, Freshness::PreferLatest).await {
                 match result {
                     Ok(Some(record)) => return Ok(Some((owner, record))),
                     Ok(None) => {}
-                    Err(problem) => missing = Err(problem),
+                    Err(problem) => not_found = Err(problem),
                 }
             }
         }
-        missing
+        not_found
     }
 
-    /// Returns another organiser that has the record. Callers choose the IDs, and the platform's staff see those of all
-    /// organisers. One that is unavailable is skipped, so that it cannot stop the others' work.
+    /// Returns another organiser that has the record. Callers choose IDs, which must be unique because the platform's
+    /// staff see all organisers' records. An unavailable organiser is skipped, so that it cannot block the others.
     pub async fn other_owner<T, Q>(&self, owner: &str, query: &Q) -> Option<String>
     where
         Q: RecordQuery<Output = Option<T>>,
@@ -108,10 +110,10 @@ impl LocalNode {
         let mut others = self.record_owners(None);
         others.retain(|name| name != owner);
         let mut results = self.read_each(others, query, Freshness::PreferLatest).await.into_iter();
-        Some(results.find(|(_, it)| matches!(it, Ok(Some(_))))?.0)
+        results.find(|(_, result)| matches!(result, Ok(Some(_)))).map(|(name, _)| name)
     }
 
-    /// Runs a command on the organiser. `errors` gives the errors that callers get for its rejections.
+    /// Runs a command on the organiser. `errors` translates its rejections to the map's, which callers get.
     pub fn write_record<'a>(
         &'a self,
         owner: &'a str,
@@ -120,7 +122,7 @@ impl LocalNode {
     ) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
             self.migrate(owner).await?;
-            let result = self.run_for_organiser(owner, IdempotencyKey(0), command).await;
+            let result = self.run_for_organiser(owner, IdempotencyKey::NONE, command).await;
             if let Err(Refusal::Problem(problem)) = &result
                 && let Some((_, error)) = errors.iter().find(|it| Problem::rejected(it.0).reason == problem.reason)
             {
@@ -138,30 +140,25 @@ impl LocalNode {
             if !map.has_records_of(name) || self.query_organiser(name, &IsMigrated).await? {
                 return Ok(false);
             }
-            let adopt = |sessions, halls, is_last| {
-                let command = Service::AdoptRecords { sessions, halls, is_last };
-                author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), command))
-            };
+            let adopt = |command| author::scope(None, self.run_for_actor(id, IdempotencyKey::NONE, command));
             let halls = legacy::halls(name, map.halls.of(None));
             let sessions = legacy::sessions(name, map.tills.iter());
             for hall in halls {
-                adopt(Vec::new(), vec![hall], false).await?;
+                adopt(Service::AdoptRecords { sessions: Vec::new(), halls: vec![hall], is_last: false }).await?;
             }
             let (mut batch, mut bytes) = (Vec::new(), 0);
             for session in sessions {
                 bytes += session.to_bytes().len();
                 batch.push(session);
                 if bytes >= BATCH_BYTES {
-                    adopt(std::mem::take(&mut batch), Vec::new(), false).await?;
+                    let sessions = std::mem::take(&mut batch);
+                    adopt(Service::AdoptRecords { sessions, halls: Vec::new(), is_last: false }).await?;
                     bytes = 0;
                 }
             }
-            adopt(batch, Vec::new(), true).await?;
+            adopt(Service::AdoptRecords { sessions: batch, halls: Vec::new(), is_last: true }).await?;
             tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
             Ok(true)
         })
     }
 }
-
-/// A command is sent once its sessions have this size.
-const BATCH_BYTES: usize = 32 << 10;

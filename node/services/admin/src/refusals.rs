@@ -9,6 +9,7 @@ use onsale_api::time_zone::Zone;
 use onsale_api::{rejection, responses, timestamp};
 use onsale_cluster::group::BarrierFailure;
 use onsale_cluster::node::{AdminFailure, MapFailure};
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::rules::SaleRules;
 use onsale_core::waiting_room::RoomPhase;
@@ -40,7 +41,6 @@ impl LocalNode {
         }
     }
 
-    /// Redirects to a group's leader, if that is another node.
     pub fn redirect_to_leader(&self, group: GroupId) -> Refusal {
         match self.parts.cluster.leader(group) {
             Some(node) => self.redirect_to(node),
@@ -81,7 +81,7 @@ impl LocalNode {
             AdminFailure::NoLeader(group) => {
                 Problem::new(Reason::NoLeader, format!("group {group} has no leader")).with("group_id", group).into()
             }
-            AdminFailure::Refused(reason) => Problem::new(Reason::Conflict, reason).into(),
+            AdminFailure::Refused(reason) => conflict(reason),
             AdminFailure::Map(failure) => map_change_failed(failure),
         }
     }
@@ -102,13 +102,12 @@ impl LocalNode {
         if group == ROOT_GROUP || map.groups.contains_key(&group) {
             return Ok(());
         }
-        let problem = Problem::new(Reason::UnknownGroup, format!("there is no group {group}"));
-        Err(problem.with("group_id", group))
+        Err(Problem::new(Reason::UnknownGroup, format!("there is no group {group}")).with("group_id", group))
     }
 }
 
 pub fn internal(error: impl std::fmt::Display) -> Problem {
-    Problem::new(Reason::Internal, error.to_string())
+    Problem::internal(error)
 }
 
 pub fn plan_too_large(bytes: usize, bytes_max: usize) -> Problem {
@@ -122,8 +121,7 @@ pub fn no_leader() -> Refusal {
     Problem::new(Reason::NoLeader, reason).into()
 }
 
-/// Returns the error for an event whose creation was interrupted.
-pub fn creation_unfinished(event_id: u64) -> Problem {
+pub fn creation_unfinished(event_id: SaleId) -> Problem {
     let reason = "the event has not been fully created. Repeat the request that created it, with the \
          same Idempotency-Key";
     Problem::new(Reason::Conflict, reason).with("event_id", event_id)
@@ -209,21 +207,20 @@ pub fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::UnknownSale => Reason::UnknownEvent,
         MapRejection::UnknownPartner => Reason::UnknownPartner,
         MapRejection::UnknownKey => Reason::UnknownKey,
-        MapRejection::SaleExists | MapRejection::KeyExists => Reason::AlreadyExists,
+        MapRejection::SaleExists | MapRejection::KeyExists | MapRejection::TillAlreadyOpen => Reason::AlreadyExists,
         MapRejection::TooManyStrays | MapRejection::TooManyInvitations => Reason::Busy,
         MapRejection::UnknownInvitation => Reason::UnknownInvitation,
         MapRejection::UnknownUpload => Reason::UnknownUpload,
         MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded => Reason::Conflict,
         MapRejection::HallChanged => Reason::HallChanged,
         MapRejection::HallQuotaExceeded => Reason::HallQuotaExceeded,
-        MapRejection::TillAlreadyOpen => Reason::AlreadyExists,
         MapRejection::TillClosed => Reason::TillChanged,
-        MapRejection::TillLimitReached => Reason::Conflict,
         MapRejection::TooLarge => Reason::TooLarge,
         MapRejection::NodeInUse
         | MapRejection::PaymentAccountChanged
         | MapRejection::PaymentPlatformInUse
         | MapRejection::TooManyPaymentAccounts
+        | MapRejection::TillLimitReached
         | MapRejection::EpochMoved
         | MapRejection::BadPlacement
         | MapRejection::BadSaleState => Reason::Conflict,
@@ -240,12 +237,12 @@ pub fn rejected(rejection: MapRejection) -> Problem {
         MapRejection::TillAlreadyOpen => "till.name",
         _ => return Problem::new(reason, rejection.to_string()),
     };
-    let mut problem = Problem::new(reason, onsale_units::message::tag(message_id, rejection.to_string()));
-    // Waiting does not end these conflicts.
-    if matches!(rejection, MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded) {
-        problem = problem.permanent();
+    let problem = Problem::new(reason, onsale_units::message::tag(message_id, rejection.to_string()));
+    match rejection {
+        // Waiting does not end these conflicts.
+        MapRejection::UploadInUse | MapRejection::UploadQuotaExceeded => problem.permanent(),
+        _ => problem,
     }
-    problem
 }
 
 pub fn conflict(reason: impl Into<Message>) -> Refusal {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::call::Answer;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_proto::channel::v1::SeatMap;
 
@@ -17,11 +18,10 @@ pub const PAGE_SIZE: u32 = 1_000;
 
 impl LocalNode {
     /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
-    pub fn fresh_replica(&self, event_id: u64) -> BoxFuture<'_, Answer<SaleHandle>> {
+    pub fn fresh_replica(&self, event_id: SaleId) -> BoxFuture<'_, Answer<SaleHandle>> {
         Box::pin(async move {
             let replica = self.leading_replica(event_id)?;
-            let proof = replica.read_barrier().await;
-            proof.map_err(|failure| self.read_failed(failure))?;
+            replica.read_barrier().await.map_err(|failure| self.read_failed(failure))?;
             Ok(replica)
         })
     }
@@ -42,22 +42,20 @@ impl LocalNode {
     /// Like [`LocalNode::read`], but at the event's leader, so that it sees every acknowledged change.
     pub async fn query<T: Send + 'static>(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
         self.query_erased(event_id, erase(read)).await.map(downcast)
     }
 
-    fn query_erased(&self, event_id: u64, read: Read) -> BoxFuture<'_, Answer<Value>> {
+    fn query_erased(&self, event_id: SaleId, read: Read) -> BoxFuture<'_, Answer<Value>> {
         Box::pin(async move { self.read_erased(&self.fresh_replica(event_id).await?, read).await })
     }
 
     pub fn seat_names<'a>(&'a self, replica: &'a SaleHandle) -> BoxFuture<'a, Answer<Arc<SeatMap>>> {
         Box::pin(async move {
-            let layout = replica.layout().await;
-            let layout = layout.map_err(|failure| self.read_failed(failure))?;
-            let map = self.seat_name_cache.map(&layout);
-            Ok(map.map_err(internal)?)
+            let layout = replica.layout().await.map_err(|failure| self.read_failed(failure))?;
+            Ok(self.seat_name_cache.map(&layout).map_err(internal)?)
         })
     }
 }

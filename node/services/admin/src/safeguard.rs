@@ -1,8 +1,9 @@
 //! Guards every change to a *destination*: where money, email or the backup goes.
 //!
-//! No route calls this. `change_map` and `command_as` compare what they are about to write with what is stored
-//! (`settings`, `policy`). A difference needs access that does not expire and a recent password. Its old and new
-//! values go into the audit record of the same log entry, and to the owners (`emails`, `outbox`).
+//! `LocalNode::change_map` and `LocalNode::command_as` compare each write with what is stored (see `settings` and
+//! `policy`). To change a destination, the caller needs access that does not expire and a recently entered password.
+//! The old and new values go into the write's audit record, and are emailed to the *owners*: the members who manage
+//! the organiser's team (see `emails` and `outbox`).
 
 mod emails;
 pub(crate) mod outbox;
@@ -14,7 +15,7 @@ use futures::future::BoxFuture;
 use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::author;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_log::v1::change_owner_emails::Step;
 use onsale_units::Message;
 use serde::{Deserialize, Serialize};
@@ -37,8 +38,9 @@ tokio::task_local! {
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Requester {
     key_id: String,
-    /// Tells one request from another.
+    /// The low bits of the request's idempotency key.
     call: u64,
+    /// Whether the caller's access expires.
     is_temporary: bool,
     /// Why the password must be entered again. It is set only for work that continues after the request.
     unconfirmed: Option<Problem>,
@@ -81,12 +83,18 @@ pub struct DestinationChange {
     successor: Option<String>,
     /// The name of the event or account.
     subject: String,
-    /// Each name with its old and new value. An empty value means none.
-    values: Vec<[String; 3]>,
-    /// An event adopts what its organiser already uses, which is only audited.
+    values: Vec<ChangedValue>,
+    /// Whether an event only adopts what its organiser already uses. That is audited, but not guarded.
     is_routine: bool,
     /// The owners are emailed even if it is routine.
     is_notable: bool,
+}
+
+/// An empty `old` or `new` means that there is no value.
+struct ChangedValue {
+    name: String,
+    old: String,
+    new: String,
 }
 
 impl DestinationChange {
@@ -102,7 +110,8 @@ impl DestinationChange {
                 Some((end, _)) => format!("{}…", &text[..end]),
                 None => text,
             };
-            self.values.push([name.replace(' ', "_"), old, new].map(shorten));
+            let [name, old, new] = [name.replace(' ', "_"), old, new].map(shorten);
+            self.values.push(ChangedValue { name, old, new });
         }
         self
     }
@@ -110,7 +119,7 @@ impl DestinationChange {
     /// Notes that a secret changes, without its values.
     pub fn secret(mut self, name: &str, is_changed: bool) -> Self {
         if is_changed {
-            self.values.push([name.replace(' ', "_"), "***".into(), "***".into()]);
+            self.values.push(ChangedValue { name: name.replace(' ', "_"), old: "***".into(), new: "***".into() });
         }
         self
     }
@@ -120,7 +129,7 @@ impl DestinationChange {
     }
 
     fn audit_text(&self) -> String {
-        let text = |[name, old, new]: &[String; 3]| format!("{name}: {} → {}", json!(old), json!(new));
+        let text = |it: &ChangedValue| format!("{}: {} → {}", it.name, json!(it.old), json!(it.new));
         Vec::from_iter(self.values.iter().map(text)).join("; ")
     }
 }
@@ -170,8 +179,7 @@ impl LocalNode {
         result
     }
 
-    /// Begins the description of a change to an event's destinations.
-    fn event_destination(&self, event_id: u64) -> Result<DestinationChange, Problem> {
+    fn event_destination(&self, event_id: SaleId) -> Result<DestinationChange, Problem> {
         let event = self.event_entry(event_id)?;
         Ok(DestinationChange { subject: event.name, ..DestinationChange::new("event", &event.organiser) })
     }

@@ -1,4 +1,5 @@
-//! Reads the events of a season ticket, which can have different leaders, and repeats an action in them.
+//! Reads and changes a season ticket across its events. It has one order, called a *part*, in each event, and different
+//! nodes may lead them.
 
 use std::sync::Arc;
 
@@ -16,10 +17,11 @@ use onsale_domain::orders::vault::Envelope;
 use onsale_domain::packages::seasons::queries::{EventPart, GetPart};
 
 use crate::LocalNode;
+use crate::commands::NO_CHANNEL;
 
 /// The tickets that a refund takes back in one event.
 pub struct PartRefund {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub places: Vec<u16>,
     pub quote: CounterQuote,
 }
@@ -28,21 +30,21 @@ impl LocalNode {
     /// Runs a query on an event's leader, without redirecting the request.
     pub async fn try_event_query<Q: EventQuery>(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         query: Q,
     ) -> Answer<Result<Q::Output, Rejection>> {
-        let read = onsale_engine::exchanges::read(&**self.router(), SaleId(event_id), query);
+        let read = onsale_engine::exchanges::read(&**self.router(), event_id, query);
         Ok(read.await.map_err(|reason| Problem::failed(reason, 0))?)
     }
 
-    pub async fn event_query<Q: EventQuery>(&self, event_id: u64, query: Q) -> Answer<Q::Output> {
+    pub async fn event_query<Q: EventQuery>(&self, event_id: SaleId, query: Q) -> Answer<Q::Output> {
         Ok(self.try_event_query(event_id, query).await?.map_err(Problem::rejected)?)
     }
 
     /// Works like `encrypt_person` for an event that another node may lead. The event checks the master key itself.
     pub fn encrypt_for_part<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         partner: PartnerId,
         person: &'a Person,
     ) -> BoxFuture<'a, Answer<Arc<Envelope>>> {
@@ -54,7 +56,7 @@ impl LocalNode {
     }
 
     /// Returns the parts of a season ticket in its organiser's events. Any other order has none.
-    pub fn season_parts(&self, event_id: u64, order: OrderId) -> BoxFuture<'_, Answer<Vec<(u64, EventPart)>>> {
+    pub fn season_parts(&self, event_id: SaleId, order: OrderId) -> BoxFuture<'_, Answer<Vec<(SaleId, EventPart)>>> {
         Box::pin(async move {
             let read = self.query(event_id, move |sale, _| {
                 (sale.season_events(order), sale.season(order).map(|it| it.terms.clone()))
@@ -64,13 +66,13 @@ impl LocalNode {
                 return Ok(Vec::new());
             };
             let (own, id) = (self.event_entry(event_id)?, order.0);
-            if self.event_entry(terms.first.0).is_ok() {
-                let first = self.event_query(terms.first.0, GetPart { id }).await?;
+            if self.event_entry(terms.first).is_ok() {
+                let first = self.event_query(terms.first, GetPart { id }).await?;
                 events.extend(first.season.into_iter().flat_map(|it| it.others));
             }
-            events.insert(SaleId(event_id));
+            events.insert(event_id);
             let mut parts = Vec::new();
-            for SaleId(other) in events {
+            for other in events {
                 if self.event_entry(other).is_ok_and(|it| it.organiser == own.organiser) {
                     let part = self.event_query(other, GetPart { id }).await?;
                     if part.season.as_ref().is_some_and(|it| it.terms == terms) {
@@ -85,7 +87,7 @@ impl LocalNode {
     /// Quotes a refund in a season ticket's other events. Only a void includes those that have started.
     pub fn quote_other_parts<'a>(
         &'a self,
-        own_id: u64,
+        own_id: SaleId,
         order: OrderId,
         places: &'a [u16],
         terms: RefundTerms,
@@ -101,9 +103,7 @@ impl LocalNode {
                 match self.try_event_query(event_id, query).await? {
                     Ok((places, quote)) => refunds.push(PartRefund { event_id, places, quote }),
                     Err(Rejection::OrderCancelled | Rejection::UnknownOrder) => {}
-                    Err(reason) => {
-                        return Err(Problem::rejected(reason).with("event_id", event_id).into());
-                    }
+                    Err(reason) => return Err(Problem::rejected(reason).with("event_id", event_id).into()),
                 }
             }
             Ok(refunds)
@@ -113,7 +113,7 @@ impl LocalNode {
     /// Names the holder in a season ticket's other events, except where the ticket is gone or has another holder.
     pub fn name_other_parts<'a>(
         &'a self,
-        own_id: u64,
+        own_id: SaleId,
         key: IdempotencyKey,
         order: OrderId,
         place: u16,
@@ -124,15 +124,15 @@ impl LocalNode {
                 let Some(season) = part.season.filter(|_| event_id != own_id) else {
                     continue;
                 };
-                let seller = (season.terms.partner, crate::commands::NO_CHANNEL);
+                let partner = season.terms.partner;
                 let describe = Service::DescribeTicket {
                     order,
                     place,
-                    holder: Some(self.encrypt_for_part(event_id, seller.0, holder).await?),
+                    holder: Some(self.encrypt_for_part(event_id, partner, holder).await?),
                     medium: None,
                     by_staff: true,
                 };
-                match self.command_as(seller, event_id, key, describe.into()).await {
+                match self.command_as((partner, NO_CHANNEL), event_id, key, describe.into()).await {
                     Err(Refusal::Problem(problem)) if matches!(problem.status, 404 | 409 | 410) => {}
                     result => drop(result?),
                 }

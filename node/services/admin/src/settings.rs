@@ -5,6 +5,7 @@ use std::sync::Arc;
 use onsale_auth::Authenticator;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::Components;
+use onsale_core::ids::SaleId;
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::gateway::Gateway;
@@ -16,7 +17,6 @@ use tokio::sync::watch;
 
 use crate::logging::Logs;
 
-/// The parts of a node's configuration that the use cases read.
 #[derive(Default)]
 pub struct Settings {
     /// `http.operator_key`; empty if there is none.
@@ -50,10 +50,8 @@ pub struct Settings {
     pub destinations: Vec<onsale_post::DestinationConfig>,
 }
 
-/// The node's components that the use cases depend on.
 pub struct Parts {
     pub cluster: Cluster,
-    /// Finds the replica or leader of an event.
     pub router: Arc<ClusterRouter>,
     pub gateway: Gateway,
     /// The client for HTTP requests to other nodes. With TLS, it presents this node's certificate.
@@ -61,7 +59,6 @@ pub struct Parts {
     pub mover: Arc<onsale_actors::moves::Mover>,
     pub shedder: Arc<onsale_engine::shedding::Shedder>,
     pub breakers: onsale_auth::breaker::Breakers,
-    /// Verifies API keys and sessions.
     pub authenticator: Authenticator,
     /// `None` if the index is disabled.
     pub index: Option<Index>,
@@ -70,7 +67,6 @@ pub struct Parts {
     pub settings: Settings,
     /// True when the node is about to stop.
     pub leaving: watch::Receiver<bool>,
-    /// Delivers emails, webhooks and other notifications.
     pub dispatcher: Arc<onsale_delivery::dispatcher::Dispatcher>,
     pub logs: Logs,
     pub tracer: Tracer,
@@ -83,5 +79,5 @@ pub struct ShopLinks {
     /// The configured secret, if there is one.
     pub secret: Option<Vec<u8>>,
     /// Returns the path of a preview, given the secret, the event and the expiry.
-    pub preview_path: fn(Vec<u8>, u64, u64) -> String,
+    pub preview_path: fn(Vec<u8>, SaleId, u64) -> String,
 }

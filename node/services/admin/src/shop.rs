@@ -48,7 +48,6 @@ impl LocalNode {
         self.shop_links.get_or_init(|| links);
     }
 
-    /// Adds the shop's partner, unless a partner has its ID.
     pub async fn add_shop_partner(&self) -> Result<(), MapFailure> {
         let cluster = &self.parts.cluster;
         if !cluster.map().partners.contains_key(&u32::from(ID)) {
@@ -57,7 +56,6 @@ impl LocalNode {
         Ok(())
     }
 
-    /// Returns the master key from which the shop's credentials are derived.
     pub async fn shop_master(&self) -> anyhow::Result<Arc<MasterKeys>> {
         let master = verified_master_keys(Arc::clone(self.router()) as _).await;
         master.map_err(|_| {

@@ -12,6 +12,7 @@ use onsale_post::{Adapter, DeliveryError, Details, Notice, NoticeKind, Notificat
 
 use crate::LocalNode;
 use crate::refusals::internal;
+use crate::type_erased::blocking;
 
 const WAIT_MAX: Duration = Duration::from_secs(5);
 /// How long a caller waits for a mail server. An HTTP call ends after 30 seconds.
@@ -50,10 +51,6 @@ impl LocalNode {
     pub async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
         let adapter = self.dispatcher().staff_adapter(&email.organiser, email.is_privileged);
         let adapter = adapter.map_err(|reason| Problem::new(Reason::Conflict, reason))?;
-        self.send_through(adapter, email).await
-    }
-
-    pub(crate) async fn send_through(&self, adapter: Arc<dyn Adapter>, email: StaffEmail) -> Result<(), Problem> {
         match self.attempt_email(adapter, email).await? {
             // A slow server already has the email, and another attempt would deliver it twice.
             Err(error) if !error.is_unconfirmed() => {
@@ -64,6 +61,7 @@ impl LocalNode {
         }
     }
 
+    /// Sends through `adapter`. The inner result is the mail server's answer.
     pub fn attempt_email(
         &self,
         adapter: Arc<dyn Adapter>,
@@ -76,11 +74,11 @@ impl LocalNode {
             let permit = tokio::time::timeout(WAIT_MAX, permit).await;
             let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
             let message = self.staff_message(email)?;
-            let sending = crate::type_erased::blocking(move || {
+            blocking(move || {
                 let _permit = permit;
                 StaffEmail::deliver(&*adapter, &message)
-            });
-            sending.await
+            })
+            .await
         })
     }
 

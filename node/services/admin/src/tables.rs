@@ -43,7 +43,6 @@ pub struct TableRequest {
 }
 
 impl LocalNode {
-    /// Limits the reports and exports that run at the same time.
     pub fn report_permit(&self, caller: &Caller) -> Result<Permit, Problem> {
         self.reports.take(caller.tenant(), &caller.key_id).map_err(|limit| {
             Problem::new(Reason::Busy, format!("{limit} of concurrent reports and exports: try again shortly"))
@@ -57,7 +56,6 @@ impl LocalNode {
 }
 
 impl TableRequest {
-    /// Replies with a complete table.
     pub fn reply(self, mut table: Table) -> Answer<Reply> {
         if self.format.is_none() {
             table.rows.truncate(JSON_ROWS_MAX);
@@ -98,7 +96,6 @@ impl TableRequest {
     }
 }
 
-/// Encodes and sends the table's rows, and then the remaining ones.
 async fn export(
     format: Format,
     table: Table,
@@ -113,12 +110,14 @@ async fn export(
     let mut file = Export::new(format, &table.about, &table.columns)?;
     let mut first_rows = table.rows.into_iter();
     loop {
-        let rows = match &mut remaining {
-            _ if first_rows.len() > 0 => Some(first_rows.by_ref().take(CHUNK_ROWS).collect()),
-            Some(remaining) => remaining.next_rows(CHUNK_ROWS).await.map_err(to_io_error)?,
-            None => None,
+        let rows: Option<Vec<Row>> = if first_rows.len() > 0 {
+            Some(first_rows.by_ref().take(CHUNK_ROWS).collect())
+        } else if let Some(remaining) = &mut remaining {
+            remaining.next_rows(CHUNK_ROWS).await.map_err(to_io_error)?
+        } else {
+            None
         };
-        let Some(rows): Option<Vec<Row>> = rows else {
+        let Some(rows) = rows else {
             return Ok(send(file.finish()?).await?);
         };
         let bytes;

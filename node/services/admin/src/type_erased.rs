@@ -14,7 +14,6 @@ pub(crate) type Value = Box<dyn Any + Send>;
 
 pub(crate) type Read = Box<dyn FnOnce(&Sale, u64) -> Value + Send>;
 
-/// Runs `work` on a blocking thread.
 pub(crate) async fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {

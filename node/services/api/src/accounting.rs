@@ -3,11 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::reports::Format;
+use crate::requests::parse_event_ids;
+use crate::sets::set_of;
 use crate::time_zone::Zone;
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -103,14 +106,12 @@ impl AccountingQuery {
     }
 
     /// Returns `None` if the query names no events.
-    pub fn events(&self) -> Result<Option<BTreeSet<u64>>, Problem> {
-        let parse = |text: &String| {
-            let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
-            let ids: Option<BTreeSet<u64>> = ids.map(|id| id.parse().ok()).collect();
-            ids.filter(|ids| !ids.is_empty())
-                .ok_or_else(|| Problem::bad_request("events: must be event IDs, separated by commas"))
-        };
-        self.events.as_ref().map(parse).transpose()
+    pub fn events(&self) -> Result<Option<BTreeSet<SaleId>>, Problem> {
+        let Some(text) = &self.events else { return Ok(None) };
+        match parse_event_ids(text) {
+            Some(ids) if !ids.is_empty() => Ok(Some(set_of(ids))),
+            _ => invalid("events: must be event IDs, separated by commas"),
+        }
     }
 }
 
@@ -128,7 +129,7 @@ impl LocalPeriod {
         };
         let period = parse("from", &self.from, 0)?..parse("until", &self.until, u64::MAX)?;
         if period.end < period.start {
-            return Err(Problem::bad_request(onsale_units::message!("input.range").prefixed("until")));
+            return invalid(onsale_units::message!("input.range").prefixed("until"));
         }
         Ok(period)
     }

@@ -86,7 +86,7 @@ impl BackupDestination {
 
     /// Validates typed settings, and gives equal ones the same spelling.
     pub fn checked(mut self) -> Result<BackupDestination, Problem> {
-        let invalid = |field: &str, reason: Message| Problem::bad_request(reason.prefixed(field));
+        let refuse = |field: &str, reason: Message| Err(Problem::bad_request(reason.prefixed(field)));
         for (field, text) in [
             ("location", &mut self.location),
             ("endpoint", &mut self.endpoint),
@@ -96,24 +96,24 @@ impl BackupDestination {
         ] {
             *text = text.trim().to_owned();
             if text.len() > TEXT_BYTES_MAX || text.contains(char::is_control) {
-                return Err(invalid(field, message!("backup.text")));
+                return refuse(field, message!("backup.text"));
             }
         }
         if self.keep_days.is_some_and(|days| !(1..=36_500).contains(&days)) {
-            return Err(invalid("keep_days", message!("backup.days")));
+            return refuse("keep_days", message!("backup.days"));
         }
         self.location = self.location.trim_end_matches('/').replacen("S3://", "s3://", 1);
         if !self.is_bucket() {
             if !self.location.starts_with('/') || self.location.split('/').any(|it| it == "..") {
-                return Err(invalid("location", message!("backup.location")));
+                return refuse("location", message!("backup.location"));
             }
             return Ok(BackupDestination { location: self.location, keep_days: self.keep_days, ..Default::default() });
         }
         if self.access_key_id.is_empty() {
-            return Err(invalid("access_key_id", message!("backup.required")));
+            return refuse("access_key_id", message!("backup.required"));
         }
         if self.endpoint.contains(['@', '?', '#', '\\']) {
-            return Err(invalid("endpoint", message!("backup.endpoint")));
+            return refuse("endpoint", message!("backup.endpoint"));
         }
         if !self.endpoint.is_empty() {
             let url = self.endpoint.trim_end_matches('/');

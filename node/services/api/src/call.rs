@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_auth::role::{Right, Role, Roles};
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_core::rules::SaleRules;
 use onsale_core::waiting_room::LaneRules;
 use onsale_core::waiting_room::pace::AdmissionLimits;
@@ -54,13 +54,11 @@ impl Caller {
         self.organiser.as_deref().unwrap_or_default()
     }
 
-    /// Returns whether the caller may see this organiser's events.
     pub fn can_access(&self, organiser: &str) -> bool {
         self.organiser.as_deref().is_none_or(|own| own == organiser)
     }
 }
 
-/// The parameters of a new key.
 #[derive(Debug)]
 pub struct NewKeyParams {
     pub partner_id: Option<u32>,
@@ -90,7 +88,6 @@ impl fmt::Debug for Person {
     }
 }
 
-/// An event to be created.
 #[derive(Clone, Debug)]
 pub struct NewEvent {
     /// Requests with the same key create only one event.
@@ -145,7 +142,6 @@ pub struct NewRoom {
     /// The tickets to which the passes of a fair room shrink when tickets are scarce.
     pub scarce_pass_tickets: Option<u16>,
     pub is_fair: bool,
-    /// The operator's limits on admission.
     pub ceilings: AdmissionLimits,
     pub lanes: Vec<LaneRules>,
 }
@@ -153,7 +149,7 @@ pub struct NewRoom {
 /// Filters for a search of orders or holds. A result must match every filter that is set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     pub partner: Option<u32>,
     pub buyer: Option<u128>,
     pub state: Option<String>,
@@ -165,29 +161,19 @@ pub struct Search {
     pub page_size: usize,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NewNode {
-    pub node_id: u64,
-    pub peer_address: String,
-    pub partner_address: String,
-    pub http_address: String,
-}
-
-/// A seat map with its ETag.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Layout {
     pub etag: String,
     pub map: onsale_proto::channel::v1::SeatMap,
 }
 
-/// A node's response to health checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Health {
     pub node_id: u64,
     /// Whether the node has recovered, has caught up and is not shutting down.
     pub is_ready: bool,
     /// Set if the cluster does not recognise this node's data directory. Explains the cause and the fix.
-    pub stranger: Option<String>,
+    pub exclusion: Option<String>,
     /// Groups whose local replica diverged from the others and was stopped.
     pub stopped_groups: Vec<u32>,
     /// Groups whose local replica differs from another one but keeps running, because it is unknown which is correct.

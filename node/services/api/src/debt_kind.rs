@@ -19,7 +19,6 @@ pub enum DebtKind {
 }
 
 impl DebtKind {
-    /// Returns the kind and the ID of a creditor's debt.
     pub fn of(creditor: Creditor) -> (DebtKind, u128) {
         match creditor {
             Creditor::Buyer { order } => (DebtKind::Refund, order.0),

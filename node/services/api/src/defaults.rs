@@ -31,7 +31,7 @@ pub const GROUP_TICKETS_ARE_FINAL: bool = true;
 pub const TRANSFER_GRACE_MS: u64 = 72 * HOUR_MS;
 
 /// Returns who can open an event after a request has set its listing, or `None` if it is then published. `current` is
-/// the same before the request.
+/// the access before the request.
 pub fn draft_access(listing: &Listing, current: Option<DraftAccess>) -> Option<DraftAccess> {
     match listing.draft {
         None => listing.draft_access.or(current),
@@ -60,11 +60,11 @@ pub const CARD_TRANSFER: &str = "none";
 pub const GIVER_SEES_CODES: bool = false;
 /// Whether a yearly card enters only while the event has a place left.
 pub const CARD_NEEDS_PLACE: bool = true;
-/// Whether a season ticket has one code and one email for all its dates.
+/// Whether a season ticket has one code and one email for all its events.
 pub const ONE_SEASON_CODE: bool = true;
-/// The calls, and apart from them the reads, that one partner may make on a node in a second.
+/// The calls that one partner may make on a node in a second. Reads have a separate limit of the same size.
 pub const PARTNER_CALLS_PER_S: u32 = 20_000;
-/// Whether a waiting room has a slow lane, prefers visitors who sign in, and limits each inbox to one pass.
+/// Whether a waiting room has a slow lane, prefers visitors who sign in, and limits each email address to one pass.
 pub const ROOM_IS_FAIR: bool = true;
 /// The tickets that a waiting room's pass allows.
 pub const PASS_TICKETS: u16 = 8;

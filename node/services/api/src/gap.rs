@@ -1,12 +1,13 @@
-//! The file `gap.json`: what was acknowledged after a restore point. A restore writes it and `ctl` reads it.
+//! The file `gap.json`, in which a restore lists the orders that were acknowledged after its restore point.
+//! `onsale ctl orders reinstate` reads it.
 
 use std::collections::BTreeSet;
 
+use onsale_core::ids::SaleId;
 use serde::{Deserialize, Serialize};
 
 use crate::requests::Reinstate;
 
-/// The file that a restore writes and `onsale ctl orders reinstate` reads.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Gap {
@@ -22,7 +23,7 @@ pub struct Gap {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Recorded {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// The IDs of the lines that the restore wrote. If the operator deletes a line, its changes are not reapplied.
     pub ids: BTreeSet<String>,
     /// See `reapply::Recording::encode`.
@@ -42,7 +43,7 @@ pub struct Channel {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// Set if the line can only be reinstated from a recording. Contains the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<String>,

@@ -112,8 +112,8 @@ impl SaveHall {
             wheelchair: report.accessible,
             sections: report.sections,
             categories: categories.collect(),
-            plan: onsale_plan::pack(&json).map_err(internal)?,
-            document: onsale_plan::pack(document.as_bytes()).map_err(internal)?,
+            plan: onsale_plan::pack(&json).map_err(Problem::internal)?,
+            document: onsale_plan::pack(document.as_bytes()).map_err(Problem::internal)?,
         };
         if put.encoded_len() > Halls::HALL_BYTES_MAX || json.len() > onsale_plan::BYTES_MAX {
             return Err(too_large());
@@ -124,8 +124,7 @@ impl SaveHall {
 
 impl From<&PutHall> for HallSummary {
     fn from(hall: &PutHall) -> HallSummary {
-        let stored = hall.categories.iter().cloned();
-        let categories = stored.map(|HallCategory { name, color }| Category { name, color });
+        let categories = hall.categories.iter().map(|it| Category { name: it.name.clone(), color: it.color.clone() });
         HallSummary {
             hall_id: hall.id.clone(),
             organiser: hall.organiser.clone(),
@@ -143,14 +142,14 @@ impl From<&PutHall> for HallSummary {
 
 impl Hall {
     pub fn of(hall: &PutHall) -> Result<Hall, Problem> {
-        let document = serde_json::from_slice(&onsale_plan::unpack(&hall.document).map_err(internal)?);
-        Ok(Hall { summary: hall.into(), document: document.map_err(internal)? })
+        let document = serde_json::from_slice(&onsale_plan::unpack(&hall.document).map_err(Problem::internal)?);
+        Ok(Hall { summary: hall.into(), document: document.map_err(Problem::internal)? })
     }
 }
 
 pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
-    let json = onsale_plan::unpack(&hall.plan).map_err(internal)?;
-    onsale_plan::normalise(&json, &Options::default()).map_err(internal)
+    let json = onsale_plan::unpack(&hall.plan).map_err(Problem::internal)?;
+    onsale_plan::normalise(&json, &Options::default()).map_err(Problem::internal)
 }
 
 impl ConvertedPlan {
@@ -171,7 +170,7 @@ impl ConvertedPlan {
         if report.duplicate_seats > 0 {
             warnings.push(onsale_units::message!("plan.ids", report.duplicate_seats));
         }
-        Ok(ConvertedPlan { plan: to_raw_value(&plan).map_err(internal)?, warnings })
+        Ok(ConvertedPlan { plan: to_raw_value(&plan).map_err(Problem::internal)?, warnings })
     }
 }
 
@@ -181,8 +180,4 @@ fn too_large() -> Problem {
 
 fn invalid(error: PlanError) -> Problem {
     Problem::new(Reason::InvalidPlan, error)
-}
-
-fn internal(error: impl ToString) -> Problem {
-    Problem::new(Reason::Internal, error.to_string())
 }

@@ -13,6 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use onsale_auth::secret::random;
 use onsale_auth::trust;
 use onsale_tls::provision::Authorities;
+use onsale_units::file::{SETTINGS_BYTES_MAX, read_to_string};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use sha2::{Digest as _, Sha256};
 
@@ -24,29 +25,34 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 /// The contents of a node's certificate and key files, by file name.
 type Files = BTreeMap<String, String>;
 
-/// Issues a node's certificates. Returns the invitation's ID, the ciphertext for the cluster to store, and the
-/// invitation text for the new machine.
-pub fn make(ca_dir: &Path, node: u64, hosts: &[String]) -> anyhow::Result<(String, String, String)> {
+pub struct Invitation {
+    pub id: String,
+    /// The encrypted certificates in base64, which the cluster stores.
+    pub sealed: String,
+    /// What the operator enters on the new machine.
+    pub text: String,
+}
+
+/// Issues a node's certificates.
+pub fn make(ca_dir: &Path, node: u64, hosts: &[String]) -> anyhow::Result<Invitation> {
     let dir = Authorities::read(ca_dir)?.issue_node(node, hosts, now_s())?;
     let mut files = Files::new();
     for file in std::fs::read_dir(&dir)? {
         let file = file?;
         let name = file.file_name().to_string_lossy().into_owned();
         if name.ends_with(".pem") || name.ends_with(".key") {
-            files
-                .insert(name, onsale_units::file::read_to_string(file.path(), onsale_units::file::SETTINGS_BYTES_MAX)?);
+            files.insert(name, read_to_string(file.path(), SETTINGS_BYTES_MAX)?);
         }
     }
     let (id, secret) = (hex::encode(random::<16>()?), hex::encode(random::<16>()?));
     let encrypted = encrypt(&id, &secret, serde_json::to_vec(&files)?)?;
     let text = format!("{PREFIX}{id}.{secret}");
-    Ok((id, STANDARD.encode(encrypted), text))
+    Ok(Invitation { id, sealed: STANDARD.encode(encrypted), text })
 }
 
 /// Downloads the files from the node at the URL `from`, and writes them to `dir`. Returns the number of files.
 pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize> {
-    let text = invitation.trim();
-    let parts = text.strip_prefix(PREFIX).and_then(|text| text.split_once('.'));
+    let parts = invitation.trim().strip_prefix(PREFIX).and_then(|text| text.split_once('.'));
     let (id, secret) = parts.context(
         "this is not a valid invitation: it must start with ons1. and have two more parts. Copy the whole text",
     )?;
@@ -110,7 +116,7 @@ mod tests {
     fn decryption_needs_matching_id_and_secret() {
         let dir = tempfile::tempdir().unwrap();
         Authorities::make(dir.path(), "east", super::now_s()).unwrap();
-        let (id, encrypted, text) = make(dir.path(), 4, &[]).unwrap();
+        let Invitation { id, sealed: encrypted, text } = make(dir.path(), 4, &[]).unwrap();
         let encrypted = STANDARD.decode(encrypted).unwrap();
         let secret = text.rsplit('.').next().unwrap();
         let files: Files = serde_json::from_slice(&decrypt(&id, secret, encrypted.clone()).unwrap()).unwrap();

@@ -1,7 +1,7 @@
 //! Formats a ledger's balances, postings and settlements for responses. Amounts are in minor units.
 //!
-//! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account. Partner 0 is the
-//! organiser's own counter, so its account is cash that the organiser already holds.
+//! A *leg* is a posting's amount on one account. Partner 0 is the organiser's own counter, so its account is cash that
+//! the organiser already holds.
 
 mod settlement;
 pub mod statement;
@@ -87,10 +87,10 @@ pub fn cause_name(cause: Cause) -> &'static str {
 }
 
 pub fn legs(ledger: &Ledger, legs: impl Iterator<Item = Leg>) -> Vec<responses::Leg> {
-    let row = |leg: Leg| {
-        let account = account_name(ledger, leg.account);
-        let currency = currency_name(leg.currency);
-        responses::Leg { account, currency, amount: leg.amount }
+    let row = |Leg { account, currency, amount }| responses::Leg {
+        account: account_name(ledger, account),
+        currency: currency_name(currency),
+        amount,
     };
     legs.map(row).collect()
 }

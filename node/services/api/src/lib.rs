@@ -15,7 +15,6 @@ pub mod customers;
 pub mod debt_kind;
 pub mod defaults;
 pub mod feature_flags;
-pub mod forecast;
 pub mod former_routes;
 pub mod gap;
 pub mod gift_cards;

@@ -101,8 +101,7 @@ impl From<pb::Listing> for Listing {
     fn from(listing: pb::Listing) -> Listing {
         let texts = listing.texts.into_iter().map(|text| {
             let names = text.names.into_iter().map(|it| (it.name, it.text));
-            let translation = Text { title: text.title, description: text.description, names: names.collect() };
-            (text.language, translation)
+            (text.language, Text { title: text.title, description: text.description, names: names.collect() })
         });
         let media = listing.media.into_iter().map(|medium| Medium {
             url: medium.url,

@@ -5,7 +5,7 @@ use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::requests::{require_text, validate_text};
 
 const PASSWORD_BYTES_MAX: usize = 1024;
@@ -89,19 +89,17 @@ impl MailServer {
             return Ok((put, self.password.clone()));
         };
         if put.username.is_empty() || !self.password.is_empty() {
-            return Err(Problem::bad_request(message!("smtp.oauth.login")));
+            return invalid(message!("smtp.oauth.login"));
         }
-        let trimmed = |check: fn(&str, &str) -> Result<(), Problem>, field: &str, value: &str| {
-            check(field, value.trim()).map(|()| value.trim().to_owned())
-        };
-        put.oauth = Some(pb::MailOauth {
-            token_url: trimmed(require_text, "oauth.token_url", &oauth.token_url)?,
-            client_id: trimmed(require_text, "oauth.client_id", &oauth.client_id)?,
-            scope: trimmed(validate_text, "oauth.scope", &oauth.scope)?,
-        });
+        let (token_url, client_id, scope) = (oauth.token_url.trim(), oauth.client_id.trim(), oauth.scope.trim());
+        require_text("oauth.token_url", token_url)?;
+        require_text("oauth.client_id", client_id)?;
+        validate_text("oauth.scope", scope)?;
+        put.oauth =
+            Some(pb::MailOauth { token_url: token_url.into(), client_id: client_id.into(), scope: scope.into() });
         let secrets = [oauth.client_secret.trim(), oauth.refresh_token.trim()];
         if secrets.iter().any(|it| it.len() > SECRET_BYTES_MAX || it.contains(char::is_control)) {
-            return Err(Problem::bad_request(message!("smtp.oauth.long")));
+            return invalid(message!("smtp.oauth.long"));
         }
         Ok((put, secrets.join("\n").trim_end().into()))
     }
@@ -114,13 +112,13 @@ impl MailServer {
         validate_text("username", username)?;
         require_text("sender", sender)?;
         if self.port == 0 {
-            return Err(Problem::bad_request("port: must be 1 to 65535"));
+            return invalid("port: must be 1 to 65535");
         }
         if self.password.len() > PASSWORD_BYTES_MAX || self.password.contains(char::is_control) {
-            return Err(Problem::bad_request("password: must be one line of at most 1,024 bytes"));
+            return invalid("password: must be one line of at most 1,024 bytes");
         }
         if username.is_empty() && !self.password.is_empty() {
-            return Err(Problem::bad_request(message!("smtp.username")));
+            return invalid(message!("smtp.username"));
         }
         let security = match self.security {
             MailSecurity::Starttls => pb::MailSecurity::Starttls,

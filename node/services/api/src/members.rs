@@ -8,11 +8,11 @@ use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::time_zone::Zone;
 
 const EPOCH: Date = date(1970, 1, 1);
-/// Fifty years of summer time.
+/// The changes of UTC offset that a plan stores, enough for fifty years of daylight saving time.
 const OFFSET_CHANGES: usize = 100;
 
 /// Give either `months`, or `valid_from` and `valid_until`. A change leaves the dates of existing cards alone.
@@ -29,7 +29,7 @@ pub struct MembershipTerms {
     pub tickets_per_event: u16,
     /// The events that a card enters without a ticket.
     #[serde(default)]
-    pub entry_events: Vec<u64>,
+    pub entry_events: Vec<SaleId>,
     /// A card enters all of the organiser's events.
     #[serde(default)]
     pub enters_all: bool,
@@ -44,7 +44,7 @@ pub struct MembershipPlans {
 
 #[derive(Serialize, JsonSchema)]
 pub struct MembershipPlan {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     pub organiser: String,
     pub test_mode: bool,
@@ -72,7 +72,7 @@ pub struct MemberList {
 #[derive(Default, Serialize, JsonSchema)]
 pub struct MemberCard {
     /// The plan's event.
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub plan: String,
     pub order_id: String,
     /// The card's position in its order, from 1.
@@ -136,7 +136,7 @@ pub fn day_text(day: Day) -> String {
 pub fn parse_period(from: &str, until: &str) -> Result<Period, Problem> {
     match [from, until].map(|text| text.trim().parse::<Date>().map(day_of)) {
         [Ok(first), Ok(last)] if first <= last => Ok(Period { first, last }),
-        _ => Err(Problem::bad_request(message!("members.period"))),
+        _ => invalid(message!("members.period")),
     }
 }
 
@@ -154,14 +154,14 @@ impl MembershipTerms {
         let class = ShortString::new(self.class.trim()).filter(|it| !it.is_empty() && !it.is(SEASON_CLASS));
         let class = class.ok_or_else(|| Problem::bad_request("class: must be a short ID other than `season`"))?;
         if self.tickets_per_event == 0 {
-            return Err(Problem::bad_request("tickets_per_event: must be at least 1"));
+            return invalid("tickets_per_event: must be at least 1");
         }
         Ok(Plan {
             class,
             term,
             tickets_per_event: self.tickets_per_event,
             needs_place: self.needs_place.unwrap_or(needs_place),
-            entry: (!self.enters_all).then(|| self.entry_events.into_iter().map(SaleId).collect()),
+            entry: (!self.enters_all).then(|| self.entry_events.into_iter().collect()),
             offsets: zone.offsets_from(now_ms as i64, OFFSET_CHANGES),
         })
     }
@@ -179,7 +179,7 @@ impl From<&Plan> for MembershipTerms {
             valid_from: period.map(|it| day_text(it.first)),
             valid_until: period.map(|it| day_text(it.last)),
             tickets_per_event: plan.tickets_per_event,
-            entry_events: plan.entry.iter().flatten().map(|it| it.0).collect(),
+            entry_events: plan.entry.iter().flatten().copied().collect(),
             enters_all: plan.entry.is_none(),
             needs_place: Some(plan.needs_place),
         }

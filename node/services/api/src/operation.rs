@@ -51,7 +51,7 @@ pub struct Description {
 /// /// The summary in the OpenAPI document.
 /// RefundOrder: POST "/v1/events/{event_id}/orders/{order_id}/refund" {
 ///     policy: needs(Refund),                         // or PUBLIC; all other lines are optional, in this order
-///     path: { event_id: u64, order_id: OrderId },
+///     path: { event_id: SaleId, order_id: OrderId },
 ///     query: RefundQuery,
 ///     body: TakeBack,                                // JSON, which is required
 ///     file: ["text/csv"],                            // a body that the use case parses, and its media types

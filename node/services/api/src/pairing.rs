@@ -1,9 +1,10 @@
 //! JSON types for pairing a phone as a ticket scanner. Types that hold a secret do not implement `Debug`.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::requests::gate_name;
 use crate::responses::EventEntry;
 
@@ -16,7 +17,7 @@ pub struct CreatePairing {
     /// A label for the phone, of at most 64 bytes.
     pub name: String,
     /// The IDs of 1 to 200 events of one organiser.
-    pub events: Vec<u64>,
+    pub events: Vec<SaleId>,
     /// At most 20 doors at which the phone may scan. Without any, it may scan at every door.
     #[serde(default)]
     pub doors: Vec<String>,
@@ -32,7 +33,7 @@ pub struct Pairing {
     /// Revoke this key to end the pairing.
     pub key_id: String,
     pub name: String,
-    pub events: Vec<u64>,
+    pub events: Vec<SaleId>,
     pub doors: Vec<String>,
     pub until: String,
     /// waiting or paired.
@@ -96,10 +97,10 @@ impl CreatePairing {
         self.events.sort_unstable();
         self.events.dedup();
         if !(1..=EVENTS_MAX).contains(&self.events.len()) {
-            return Err(Problem::bad_request(onsale_units::message!("pairing.events")));
+            return invalid(onsale_units::message!("pairing.events"));
         }
         if self.doors.len() > DOORS_MAX {
-            return Err(Problem::bad_request(onsale_units::message!("pairing.doors")));
+            return invalid(onsale_units::message!("pairing.doors"));
         }
         // A phone that is not assigned to doors may use its own name as the gate name.
         self.name = gate_name("name", &self.name)?.to_owned();

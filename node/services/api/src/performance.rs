@@ -5,7 +5,7 @@
 use onsale_log::v1::SaleDetails;
 use serde::Serialize;
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::time_zone::Zone;
 
 // Clap would show a doc comment as the description of the command.
@@ -79,16 +79,18 @@ impl Details {
             new.offset = "UTC".into();
         }
         // Moves a time along with the start. Without an old start it stays, and removing the start removes it too.
-        let shift = |at_ms: i64| match (at_ms, old_start_ms, start_ms) {
-            (0, ..) | (_, 0, _) => at_ms,
-            (.., 0) => 0,
-            _ => zone.shift(at_ms, old_start_ms, start_ms),
+        let shift = |at_ms: i64| {
+            if at_ms == 0 || old_start_ms == 0 {
+                at_ms
+            } else if start_ms == 0 {
+                0
+            } else {
+                zone.shift(at_ms, old_start_ms, start_ms)
+            }
         };
         new.ends_at_ms = time("ends_at", self.ends_at.as_deref(), shift(old.ends_at_ms))?;
-        let opens_at = self.sale_opens_at.as_deref();
-        new.sale_opens_at_ms = time("sale_opens_at", opens_at, old.sale_opens_at_ms)?;
-        let closes_at = self.sale_closes_at.as_deref();
-        new.sale_closes_at_ms = time("sale_closes_at", closes_at, shift(old.sale_closes_at_ms))?;
+        new.sale_opens_at_ms = time("sale_opens_at", self.sale_opens_at.as_deref(), old.sale_opens_at_ms)?;
+        new.sale_closes_at_ms = time("sale_closes_at", self.sale_closes_at.as_deref(), shift(old.sale_closes_at_ms))?;
         check_times(start_ms, &new, &zone)?;
         Ok((start_ms, new))
     }
@@ -96,9 +98,7 @@ impl Details {
 
 fn check_text(field: &str, text: &str) -> Result<(), Problem> {
     if text.chars().count() > 200 || text.contains(onsale_units::text::is_forbidden) {
-        return Err(Problem::bad_request(format!(
-            "{field}: must be 200 characters or fewer, without control characters"
-        )));
+        return invalid(format!("{field}: must be 200 characters or fewer, without control characters"));
     }
     Ok(())
 }
@@ -121,7 +121,7 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(detail))
+    invalid(detail)
 }
 
 /// Returns an event's time zone. An explicit zone takes precedence, then that of the listing, then that of the price
@@ -146,7 +146,6 @@ pub fn parse_timestamp(zone: &Zone, field: &str, text: &str) -> Result<i64, Prob
     })
 }
 
-/// Joins the lines of an address.
 pub fn one_line(address: &str) -> String {
     let lines = address.lines().map(|line| line.trim().trim_end_matches(','));
     Vec::from_iter(lines.filter(|line| !line.is_empty())).join(", ")

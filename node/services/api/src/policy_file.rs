@@ -1,4 +1,5 @@
-//! What a policy file does not replace by leaving it out: the terms of invited partners, or a whole policy.
+//! Keeps an uploaded policy file from erasing settings by omission: detects an empty file, and carries over the
+//! commissions of invited partners.
 
 use onsale_units::text::find;
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Value};
@@ -17,6 +18,7 @@ pub fn keep_sellers(text: &str, stored: &str, invited: &[(u32, String)]) -> Stri
     let partner = |row: &InlineTable| {
         let (_, value) = row.iter().find(|(key, _)| key.eq_ignore_ascii_case("partner"))?;
         let typed = value.as_str().map(str::to_owned).or_else(|| value.as_integer().map(|id| id.to_string()))?;
+        // Each partner has two candidates, its ID and its name, so half the position is its index in `invited`.
         find(invited.iter().flat_map(|(id, name)| [id.to_string(), name.clone()]), &typed).map(|at| at / 2)
     };
     let (listed, mut kept) = (sellers(&file), sellers(&stored));

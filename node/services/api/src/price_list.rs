@@ -3,25 +3,21 @@
 use std::collections::BTreeSet;
 
 use onsale_core::price::{List, Rule};
-use onsale_prices::{Event, PriceList};
-use onsale_proto::channel::v1::SeatMap;
+use onsale_prices::PriceList;
+use onsale_proto::channel::v1::{SeatMap, Section};
 
-use crate::problem::{Problem, Reason};
+use crate::price_preview::with_event;
+use crate::problem::{Problem, invalid};
+use crate::sets::set_of;
 use crate::timestamp;
 
 /// Resolves a price list for an event. Each category that has seats must have prices, and rules may only refer to
 /// existing sections. `starts_at_ms` is 0 if the event has no date.
 pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result<List, Problem> {
-    let categories = map.categories.iter().map(|it| it.name.as_str());
-    let sections = map.sections.iter().map(|it| it.name.as_str());
-    let event = Event {
-        categories: &categories.collect::<Vec<_>>(),
-        sections: &sections.collect::<Vec<_>>(),
-        starts_at_ms: (starts_at_ms != 0).then_some(starts_at_ms),
-    };
-    let (list, unmatched) = source.for_event(&event, &onsale_plan::slots::starts(map));
-    let mut errors = unmatched.section_errors(&event);
-    let mut unpriced = unmatched.without_price;
+    let (list, mut errors, mut unpriced) = with_event(map, starts_at_ms, |event| {
+        let (list, unmatched) = source.for_event(event, &onsale_plan::slots::starts(map));
+        (list, unmatched.section_errors(event), unmatched.without_price)
+    });
     let in_use = categories_in_use(map);
     unpriced.retain(|name| in_use.contains(name.as_str()));
     if !unpriced.is_empty() {
@@ -31,15 +27,16 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
             unpriced.join(", ")
         ));
     }
-    if errors.is_empty() { Ok(list) } else { Err(Problem::bad_request(errors.join("; "))) }
+    if errors.is_empty() { Ok(list) } else { invalid(errors.join("; ")) }
 }
 
-/// The single-use codes that cover any number of tickets although the next price list omits `tickets_per_use`.
+/// The rules whose single-use codes keep covering any number of tickets when a new price list omits `tickets_per_use`.
+/// All other rules get a default limit.
 #[derive(Clone, Debug)]
 pub enum KeptCodes {
     /// No limit can be stored until the upgrade is finished.
     All,
-    /// The rules that the event has had since before there was a default.
+    /// The IDs of the rules that have no limit in the stored list.
     Of(Vec<String>),
 }
 
@@ -67,7 +64,7 @@ impl KeptCodes {
     }
 }
 
-/// Returns the single-use codes that discount an order of any size, each with its ID and the size of a new one.
+/// Returns the rules whose single-use codes cover any number of tickets, each with its ID and its default limit.
 pub fn unlimited_codes(list: &List) -> impl Iterator<Item = (&str, &Rule, u16)> {
     let unlimited = list.terms.rules().iter().zip(&list.limits).filter(|(rule, _)| rule.tickets_per_use.is_none());
     unlimited
@@ -76,14 +73,14 @@ pub fn unlimited_codes(list: &List) -> impl Iterator<Item = (&str, &Rule, u16)> 
 
 /// Returns the categories that have seats or standing places.
 pub fn categories_in_use(map: &SeatMap) -> BTreeSet<&str> {
-    let mut numbers = BTreeSet::new();
-    for section in map.sections.iter().filter(|it| !it.retired) {
-        let seats = section.rows.iter().flat_map(|row| &row.seats);
-        numbers.extend(seats.filter(|it| !it.retired).map(|it| it.category));
-        numbers.extend(section.rows.is_empty().then_some(section.category));
-    }
-    let categories = numbers.into_iter().filter_map(|number| map.categories.get(number as usize));
-    categories.map(|category| category.name.as_str()).collect()
+    let numbers = set_of(map.sections.iter().filter(|it| !it.retired).flat_map(categories));
+    numbers.into_iter().filter_map(|number| Some(map.categories.get(number as usize)?.name.as_str())).collect()
+}
+
+pub(crate) fn categories(section: &Section) -> BTreeSet<u32> {
+    let seats = section.rows.iter().flat_map(|row| &row.seats).filter(|seat| !seat.retired);
+    let standing = section.rows.is_empty().then_some(section.category);
+    set_of(seats.map(|seat| seat.category).chain(standing))
 }
 
 pub fn decode_text(file: &[u8]) -> Result<String, Problem> {
@@ -96,26 +93,25 @@ pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
 
 /// Refuses the mistakes that only a stored policy, or a copy of one, may still have.
 pub fn check_uploaded_policy(file: &[u8]) -> Result<(), Problem> {
-    onsale_prices::check_policy_conditions(&policy_text(file)?)
-        .map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
+    onsale_prices::check_policy_conditions(&policy_text(file)?).or_else(|errors| invalid(errors.join("; ")))
 }
 
 fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> {
     // UTF-16 takes up to twice the bytes. The parser checks the exact limit.
     if file.len() > 2 * bytes_max {
-        return Err(Problem::bad_request(format!("{kind} can be at most {bytes_max} bytes")));
+        return invalid(format!("{kind} can be at most {bytes_max} bytes"));
     }
     let text = onsale_units::file::decode(file).map_err(|cause| Problem::bad_request(cause.to_string()))?;
     Ok(text.into_owned())
 }
 
-/// Reads the source of a list that a sale already has.
+/// Reads a list that a sale already has.
 pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read_stored(text, timestamp::parse).map_err(|errors| Problem::new(Reason::Internal, errors.join("\n")))
+    PriceList::read_stored(text, timestamp::parse).map_err(|errors| Problem::internal(errors.join("\n")))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
-    PriceList::read(text, timestamp::parse).map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
+    PriceList::read(text, timestamp::parse).map_err(|errors| Problem::bad_request(errors.join("; ")))
 }
 
 #[cfg(test)]

@@ -125,10 +125,8 @@ pub fn preview(
     for text in &question.tickets {
         let mut parts = text.splitn(4, ':');
         let (category, kind, count) = (parts.next().unwrap_or(text), parts.next(), parts.next());
-        let count: usize = match count {
-            None => 1,
-            Some(count) => count.parse().with_context(|| format!("{text:?}: {count:?} is not a valid number"))?,
-        };
+        let count = count.unwrap_or("1");
+        let count: usize = count.parse().with_context(|| format!("{text:?}: {count:?} is not a valid number"))?;
         if count > TICKETS_MAX - tickets.len() {
             bail!("{text:?}: an order has at most {TICKETS_MAX} tickets");
         }

@@ -23,6 +23,7 @@ pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
             })
             .collect(),
     });
+
     let is_waived = list.waives_fees(price, channel);
     let lines = list.fee_lines(&price.tickets, channel);
     let mut lines = lines.filter(|_| !is_waived).peekable();
@@ -39,8 +40,7 @@ pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
         }
         amount = amount.min(fees_left);
         fees_left -= amount;
-        let name = first.fee.name.clone();
-        Some(PricePart { name, amount })
+        Some(PricePart { name: first.fee.name.clone(), amount })
     });
     Price {
         currency: list.currency.clone(),

@@ -5,7 +5,7 @@ pub mod normalize;
 mod person;
 pub mod receipt;
 
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 
 pub use self::person::{OptIn, Person};
 
@@ -24,14 +24,13 @@ pub enum Field {
     Word,
 }
 
-/// A criterion of a search for personal data.
 #[derive(Clone)]
 pub enum Criterion {
     Text(Field, String),
     /// An event's ID and the number of an envelope (an encrypted record) in that event.
-    Entry(u64, u32),
+    Entry(SaleId, u32),
     /// The buyer of an order in this event, with the other orders of the purchase.
-    Order(u64, OrderId),
+    Order(SaleId, OrderId),
 }
 
 impl Criterion {

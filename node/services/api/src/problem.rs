@@ -8,6 +8,7 @@ mod response;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::{Class, Rejection, Retry};
 use onsale_proto::channel::v1::FailureReason;
 use onsale_units::Message;
@@ -138,12 +139,12 @@ impl Problem {
     /// Returns whether an idempotent request may succeed shortly, such as after a leader change or when load drops.
     pub fn is_transient(&self) -> bool {
         use Reason::{Busy, NoLeader, NodeUnreachable, UnknownOutcome};
-        let transient = [Busy, NoLeader, NodeUnreachable, UnknownOutcome];
-        transient.into_iter().any(|reason| self.is(reason))
+        [Busy, NoLeader, NodeUnreachable, UnknownOutcome].into_iter().any(|reason| self.is(reason))
     }
 
     pub fn is(&self, reason: Reason) -> bool {
-        self.reason == reason.properties().1
+        let (_, code, ..) = reason.properties();
+        self.reason == code
     }
 
     pub fn new(reason: Reason, detail: impl Into<Message>) -> Problem {
@@ -160,13 +161,11 @@ impl Problem {
         }
     }
 
-    /// Adds a named detail.
     pub fn with(mut self, name: &str, value: impl ToString) -> Problem {
         self.in_the_way.insert(name.into(), value.to_string());
         self
     }
 
-    /// Replaces the explanation with a more specific one.
     pub fn with_explanation(mut self, detail: impl Into<Message>) -> Problem {
         self.detail = detail.into();
         self
@@ -188,7 +187,11 @@ impl Problem {
         Problem::new(Reason::BadRequest, detail)
     }
 
-    pub fn unknown_event(event_id: u64) -> Problem {
+    pub fn internal(error: impl fmt::Display) -> Problem {
+        Problem::new(Reason::Internal, error.to_string())
+    }
+
+    pub fn unknown_event(event_id: SaleId) -> Problem {
         Problem::new(Reason::UnknownEvent, format!("there is no event {event_id}")).with("event_id", event_id)
     }
 
@@ -233,12 +236,10 @@ impl Problem {
         }
     }
 
-    /// Reports a command that the sale rejected, with the details of the rejection.
     pub fn rejected(rejection: Rejection) -> Problem {
         let code = rejection::name(rejection);
         let details = rejection::details(rejection).into_iter();
         let retry = rejection.retry();
-        let after_ms = matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS);
         Problem {
             kind: urn(code),
             title: title(code),
@@ -247,9 +248,14 @@ impl Problem {
             reason: code.into(),
             in_the_way: details.map(|(name, value)| (name.to_owned(), value)).collect(),
             retry: rejection::retry_name(retry).into(),
-            retry_after_ms: after_ms,
+            retry_after_ms: matches!(retry, Retry::Later).then_some(RETRY_AFTER_MS),
         }
     }
+}
+
+/// Fails with [`Problem::bad_request`].
+pub(crate) fn invalid<T>(detail: impl Into<Message>) -> Result<T, Problem> {
+    Err(Problem::bad_request(detail))
 }
 
 /// The default retry delay, which is about the duration of an election with the fast timing profile.

@@ -160,6 +160,7 @@ pub fn shared_name<'a>(Section { name, slot, .. }: &'a Section, stops: &[String]
 /// Lists an event's products in the order of its plan. `map` must be the sale's current layout.
 pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> ProductList {
     let mut products: Vec<Product> = Vec::new();
+    // A coach has a section for each leg, and all time slots share one product. The first section stands for each.
     for id in sale.untimed_sections() {
         let is_first = sale.product_kind(id) != ProductKind::Trip || sale.product(id).related.first() == Some(&id);
         if is_first {
@@ -232,6 +233,7 @@ fn describe(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone, id:
         let names = names.filter(|name| product.kind == kind && seen.insert(*name));
         Vec::from_iter(names.map(str::to_owned))
     };
+    let (from_ms, until_ms) = product.validity();
     let local = |at_ms: u64| (at_ms > 0).then(|| local_text(zone, at_ms as i64));
     let days = related.iter().flat_map(|day| sale.product(*day).periods);
     let available = sections.iter().map(|it| sale.available_places(*it)).min();
@@ -253,8 +255,8 @@ fn describe(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone, id:
         taken: capacity.saturating_sub(available.unwrap_or(0)),
         status: status_name(sale.section_status(id)),
         prices: category.and_then(|it| list_prices(sale, it)).unwrap_or_default(),
-        from: local(product.validity().0),
-        until: local(product.validity().1),
+        from: local(from_ms),
+        until: local(until_ms),
         follows_days: product.kind == ProductKind::Pass && set_of(days) == product.periods,
         entry,
         doors: doors.cloned().unwrap_or_default(),

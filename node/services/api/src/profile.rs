@@ -7,7 +7,7 @@ use prost::Message as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 use crate::requests::{language, validate_text};
 
 /// The limit exists because every node keeps all profiles in its cluster map.
@@ -93,7 +93,7 @@ impl Profile {
                 accessibility: multiline("texts.accessibility", &text.accessibility, 1000, 40_000)?,
             };
             if texts.insert(text.language.clone(), text).is_some() {
-                return Err(Problem::bad_request(format!("texts: {tag} is listed twice")));
+                return invalid(format!("texts: {tag} is listed twice"));
             }
         }
         // Drop the languages that have no text.
@@ -126,14 +126,8 @@ impl Profile {
 impl From<pb::PutProfile> for Profile {
     fn from(stored: pb::PutProfile) -> Profile {
         let texts = stored.texts.into_iter().map(|text| {
-            let translation = ProfileText {
-                message: text.message,
-                footer: text.footer,
-                terms: text.terms,
-                privacy: text.privacy,
-                accessibility: text.accessibility,
-            };
-            (text.language, translation)
+            let pb::ProfileText { language, message, footer, terms, privacy, accessibility } = text;
+            (language, ProfileText { message, footer, terms, privacy, accessibility })
         });
         Profile {
             name: stored.name,
@@ -162,7 +156,7 @@ fn multiline(field: &str, value: &str, lines_max: usize, characters_max: usize) 
     } else {
         return Ok(value);
     };
-    Err(Problem::bad_request(format!("{field}: {detail}")))
+    invalid(format!("{field}: {detail}"))
 }
 
 /// Reads three or six hexadecimal digits, with or without `#`.
@@ -173,7 +167,7 @@ fn parse_color(input: &str) -> Result<String, Problem> {
         0 if input.is_empty() => Ok(digits),
         3 if is_hex => Ok(format!("#{}", String::from_iter(digits.chars().flat_map(|digit| [digit; 2])))),
         6 if is_hex => Ok(format!("#{digits}")),
-        _ => Err(Problem::bad_request(format!("color: {input:?} is not a valid hexadecimal colour, such as #b3123f"))),
+        _ => invalid(format!("color: {input:?} is not a valid hexadecimal colour, such as #b3123f")),
     }
 }
 

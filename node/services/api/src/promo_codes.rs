@@ -9,7 +9,7 @@ use onsale_units::text::{fold, is_forbidden};
 use sha2::{Digest as _, Sha256};
 
 pub use self::file::{CodeFile, code_in, read_file};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// The number of codes that one request can add.
 pub const BATCH_MAX: usize = 100_000;
@@ -20,12 +20,11 @@ const ALPHABET: &[u8] = b"23456789CDFGHJKMNPQRTVWX";
 /// Derives codes such as `PREFIX-7KQM-X3TD-9WHC` from a secret, so that a retry gets the same ones.
 pub fn generate(secret: &[u8], prefix: &str, count: usize) -> Result<Codes, Problem> {
     if !(1..=BATCH_MAX).contains(&count) {
-        return Err(Problem::bad_request(format!("count: must be from 1 to {BATCH_MAX}")));
+        return invalid(format!("count: must be from 1 to {BATCH_MAX}"));
     }
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if prefix.len() > PREFIX_MAX || !prefix.bytes().all(is_allowed) {
-        let detail = format!("prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens");
-        return Err(Problem::bad_request(detail));
+        return invalid(format!("prefix: must have at most {PREFIX_MAX} letters from A to Z, digits or hyphens"));
     }
     let (mut codes, mut counter) = (Codes::new(), 0_u64);
     while codes.len() < count {
@@ -62,7 +61,6 @@ fn to_entry(code: &str) -> Result<(String, String), String> {
     }
 }
 
-/// Formats a stored code for display.
 pub fn display(code: &str) -> String {
     code.to_uppercase()
 }

@@ -1,5 +1,6 @@
 //! The progress and the report of the last restore, recovery or forced takeover.
 
+use onsale_core::ids::SaleId;
 use onsale_log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -63,7 +64,7 @@ pub enum RecoveryStep {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryNote {
-    pub event_id: Option<u64>,
+    pub event_id: Option<SaleId>,
     pub text: String,
 }
 
@@ -98,13 +99,14 @@ impl RecoveryReport {
     pub fn new(record: &pb::Recovery) -> RecoveryReport {
         let time = |unix_ms: u64| (unix_ms > 0).then(|| timestamp::format(unix_ms as i64));
         let text = |text: &String| Some(text.clone()).filter(|it| !it.is_empty());
-        let notes = |needs_action: bool| {
-            let notes = record.notes.iter().filter(|it| it.needs_action == needs_action);
-            Vec::from_iter(
-                notes
-                    .map(|it| RecoveryNote { event_id: (it.sale_id > 0).then_some(it.sale_id), text: it.text.clone() }),
-            )
-        };
+        let (mut decisions, mut notes) = (Vec::new(), Vec::new());
+        for note in &record.notes {
+            let list = if note.needs_action { &mut decisions } else { &mut notes };
+            list.push(RecoveryNote {
+                event_id: (note.sale_id > 0).then_some(SaleId(note.sale_id)),
+                text: note.text.clone(),
+            });
+        }
         RecoveryReport {
             kind: record.kind().into(),
             step: match record.step() {
@@ -122,8 +124,8 @@ impl RecoveryReport {
             new_backup: text(&record.new_backup),
             reinstated_orders: record.reinstated_orders,
             repaired_payments: record.repaired_payments,
-            decisions: notes(true),
-            notes: notes(false),
+            decisions,
+            notes,
             omitted_notes: record.omitted_notes,
             is_acknowledged: record.is_acknowledged,
         }

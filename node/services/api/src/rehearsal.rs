@@ -1,4 +1,4 @@
-//! The rehearsal of a sale: its request, its result, and the echo that it asks the shop and the console for.
+//! JSON types for a *rehearsal*, which tests an installation's shop, payments and email before a real sale.
 
 use std::net::IpAddr;
 
@@ -78,7 +78,8 @@ pub struct Readiness {
     pub rehearsal: RehearsalSummary,
 }
 
-/// A request as it arrived behind the proxies. The shop writes the same JSON without this type.
+/// A test request as it arrived behind the proxies, which the shop or console sends back to a rehearsal.
+/// The shop writes the same JSON without this type.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Echo {

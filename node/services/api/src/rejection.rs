@@ -1,6 +1,5 @@
 //! Converts a sale's rejections to the error codes, messages and details that partners and operators see.
-//!
-//! A `PassFault` is the reason why a waiting-room pass was refused. `PassFault::Unsaid` means that none was recorded.
+//! `PassFault::Unsaid` means that no reason was recorded for refusing a pass.
 
 use onsale_core::ids::SeatRef;
 use onsale_core::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
@@ -19,7 +18,6 @@ pub fn name(rejection: Rejection) -> &'static str {
     name.strip_prefix("REJECTION_REASON_").unwrap_or(name)
 }
 
-/// Returns a human-readable explanation.
 pub fn explanation(rejection: Rejection) -> Message {
     let sentence = rejection.about().sentence;
     match rejection {
@@ -69,9 +67,7 @@ pub fn details(rejection: Rejection) -> Vec<(&'static str, String)> {
 }
 
 fn offsets(mask: u64) -> String {
-    let offsets = (0..64).filter(|bit| mask >> bit & 1 == 1);
-    let offsets: Vec<String> = offsets.map(|bit: u32| bit.to_string()).collect();
-    offsets.join(",")
+    Vec::from_iter((0..u64::BITS).filter(|bit| mask >> bit & 1 == 1).map(|bit| bit.to_string())).join(",")
 }
 
 pub fn retry_name(retry: Retry) -> &'static str {

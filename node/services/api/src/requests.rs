@@ -27,6 +27,7 @@ mod shedding;
 mod tickets;
 mod waiting_room;
 
+use onsale_core::ids::SaleId;
 use onsale_units::message;
 use schemars::Schema;
 use serde_json::Value;
@@ -61,10 +62,12 @@ pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
     Beacon, EnableQueue, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::timestamp;
 
 const TEXT_CHARS_MAX: usize = 200;
+const DEFAULT_PAGE_SIZE: usize = 100;
+const PAGE_SIZE_MAX: usize = 1_000;
 
 /// Lists a field of a request's schema a second time, under another name that requests accept.
 fn also_named(field: &'static str, alias: &'static str) -> impl FnMut(&mut Schema) {
@@ -115,15 +118,27 @@ pub fn validate_text(field: &str, value: &str) -> Result<(), Problem> {
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(detail.prefixed(field)))
+    invalid(detail.prefixed(field))
 }
 
 /// Like [`validate_text`], for a field that must not be blank.
 pub fn require_text(field: &str, value: &str) -> Result<(), Problem> {
     if value.trim().is_empty() {
-        return Err(Problem::bad_request(message!("input.empty").prefixed(field)));
+        return invalid(message!("input.empty").prefixed(field));
     }
     validate_text(field, value)
+}
+
+/// Parses a comma-separated list, and skips empty items.
+pub(crate) fn parse_event_ids(text: &str) -> Option<Vec<SaleId>> {
+    text.split(',').map(str::trim).filter(|id| !id.is_empty()).map(|id| id.parse().ok()).collect()
+}
+
+fn page_size(requested: Option<usize>) -> Result<usize, Problem> {
+    match requested.unwrap_or(DEFAULT_PAGE_SIZE) {
+        size @ 1..=PAGE_SIZE_MAX => Ok(size),
+        size => invalid(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}")),
+    }
 }
 
 fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 pub use self::files::{add_prices, admit_new_sections, rename_sections, without_retired};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::responses::Layout;
 
 /// A change to an event's seating plan. Set exactly one of `plan`, `hall_id` and `capacities`.
@@ -151,10 +151,10 @@ pub fn set_capacities(map: &mut SeatMap, capacities: &[NewCapacity]) -> Result<(
         };
         let section = index.and_then(|index| map.sections.get_mut(index));
         let Some(section) = section.filter(|it| it.rows.is_empty() && !it.retired) else {
-            return Err(Problem::bad_request(onsale_units::message!("revision.standing", name)));
+            return invalid(onsale_units::message!("revision.standing", name));
         };
         if !(1..=onsale_core::venue::SEATS_MAX).contains(capacity) {
-            return Err(Problem::bad_request(onsale_units::message!("revision.capacity")));
+            return invalid(onsale_units::message!("revision.capacity"));
         }
         section.capacity = *capacity;
     }

@@ -5,7 +5,7 @@ use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::revision::SectionChoice;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -81,23 +81,23 @@ impl SetSectionStatus {
     /// Returns the sorted indices of the selected sections.
     pub fn indices(&self, map: &SeatMap) -> Result<Vec<u16>, Problem> {
         if self.days.len() > DAYS_MAX {
-            return Err(Problem::bad_request(format!("days: must have at most {DAYS_MAX} dates")));
+            return invalid(format!("days: must have at most {DAYS_MAX} dates"));
         }
         let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
         let mut found = Vec::new();
         for choice in &self.sections {
             found.push(match choice {
                 SectionChoice::Index(index) => *index,
-                SectionChoice::Name(name) => names
-                    .find(name)
-                    .ok_or_else(|| Problem::bad_request(format!("sections: the event has no section {name:?}")))?
-                    as u16,
+                SectionChoice::Name(name) => match names.find(name) {
+                    Some(index) => index as u16,
+                    None => return invalid(format!("sections: the event has no section {name:?}")),
+                },
             });
         }
         for day in &self.days {
-            let date = day.parse::<jiff::civil::Date>();
-            let date =
-                date.map_err(|_| Problem::bad_request(format!("days: {day:?} is not a date such as 2027-03-02")))?;
+            let Ok(date) = day.parse::<jiff::civil::Date>() else {
+                return invalid(format!("days: {day:?} is not a date such as 2027-03-02"));
+            };
             let from_ms = onsale_units::slot::to_local_ms(date.at(0, 0, 0, 0));
             let before = found.len();
             found.extend((0..=u16::MAX).zip(&map.sections).filter_map(|(index, section)| {
@@ -105,11 +105,11 @@ impl SetSectionStatus {
                 (!section.retired && (from_ms..from_ms + DAY_MS).contains(&start_ms)).then_some(index)
             }));
             if found.len() == before {
-                return Err(Problem::bad_request(format!("days: the event has no time slot on {day}")));
+                return invalid(format!("days: the event has no time slot on {day}"));
             }
         }
         if found.is_empty() {
-            return Err(Problem::bad_request("sections: name at least one section or day"));
+            return invalid("sections: name at least one section or day");
         }
         found.sort_unstable();
         found.dedup();

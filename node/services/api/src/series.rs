@@ -5,11 +5,12 @@ pub mod details;
 pub mod edits;
 mod repetition;
 
+use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::responses::EventEntry;
 use crate::time_zone::Zone;
 
@@ -59,7 +60,7 @@ pub struct CopyEvent {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CopiedEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub warnings: Vec<Message>,
 }
 
@@ -81,7 +82,7 @@ pub enum SeriesState {
 pub struct PerformanceFilter {
     /// Only these event IDs.
     #[arg(long, value_name = "ID", value_delimiter = ',')]
-    pub events: Option<Vec<u64>>,
+    pub events: Option<Vec<SaleId>>,
     /// Only performances on or after this date.
     #[arg(long, value_name = "DATE")]
     pub from: Option<String>,
@@ -103,7 +104,7 @@ pub struct Series {
     /// The performances, earliest first.
     pub events: Vec<EventEntry>,
     /// The IDs of those whose creation was interrupted. Repeat the request that created them.
-    pub unfinished: Vec<u64>,
+    pub unfinished: Vec<SaleId>,
 }
 
 /// What a request did to each performance.
@@ -119,7 +120,7 @@ pub struct SeriesResult {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct PerformanceResult {
     /// Null if the event has not been created.
-    pub event_id: Option<u64>,
+    pub event_id: Option<SaleId>,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
     pub outcome: PerformanceOutcome,
@@ -153,9 +154,9 @@ impl PerformanceFilter {
     /// Returns the selected performances. Selecting none is an error, because it is most likely a mistake.
     pub fn select(&self, mut events: Vec<EventEntry>, zone: &Zone) -> Result<Vec<EventEntry>, Problem> {
         if let Some(ids) = &self.events {
-            let is_unknown = |id: &&u64| !events.iter().any(|event| event.event_id == **id);
+            let is_unknown = |id: &&SaleId| !events.iter().any(|event| event.event_id == **id);
             if let Some(id) = ids.iter().find(is_unknown) {
-                return Err(Problem::bad_request(format!("events: event {id} is not a performance of this series")));
+                return invalid(format!("events: event {id} is not a performance of this series"));
             }
             events.retain(|event| ids.contains(&event.event_id));
         }
@@ -177,9 +178,7 @@ impl PerformanceFilter {
             });
         }
         if events.is_empty() {
-            return Err(Problem::bad_request(
-                "no performance matches the selection. List them with `onsale ctl series show`",
-            ));
+            return invalid("no performance matches the selection. List them with `onsale ctl series show`");
         }
         Ok(events)
     }

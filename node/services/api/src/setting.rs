@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-/// A setting's key, and the reason why its value is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingError {
     pub key: String,

@@ -1,5 +1,6 @@
 //! Requests and responses for promo codes whose limits span several events.
 
+use onsale_core::ids::SaleId;
 use onsale_core::promo_codes::TargetKind;
 use onsale_core::promo_codes::shared::Terms;
 use onsale_prices::Currency;
@@ -7,7 +8,7 @@ use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 const USES_MAX: u32 = 10_000_000;
 
@@ -93,18 +94,18 @@ pub struct SharedOffer {
     /// The events whose price lists have the offer, or that have used it.
     pub events: Vec<SharedOfferUse>,
     /// The events that have not confirmed the latest change. The codes may be refused until they do.
-    pub waiting_for: Vec<u64>,
+    pub waiting_for: Vec<SaleId>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct SharedOfferUse {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub used: i64,
     pub discount: i64,
 }
 
 impl ShareCodes {
-    /// Sets the limits that the request names. `currency` is that of the event's price list.
+    /// Sets the limits that the request names. `currency` is the code and the decimals of the event's currency.
     pub fn set_limits(&self, terms: &mut Terms, currency: (String, u8)) -> Result<(), Problem> {
         if let Some(limit) = &self.uses {
             terms.uses = limit.parse()?;
@@ -113,12 +114,13 @@ impl ShareCodes {
             terms.uses_per_code = limit.parse()?;
         }
         if let Some(text) = &self.budget {
-            let unit = Currency { code: currency.0.clone(), exponent: currency.1.into(), step: 1 };
+            let (code, decimals) = currency.clone();
+            let unit = Currency { code, exponent: decimals.into(), step: 1 };
             let budget = (!is_unlimited(text)).then(|| onsale_prices::amount(text, &unit));
             (terms.budget, terms.currency) = (budget.transpose().map_err(Problem::bad_request)?, currency);
         }
         if terms.target.kind == TargetKind::TicketType && (terms.uses.is_some() || terms.budget.is_some()) {
-            return Err(Problem::bad_request("a ticket type has no `uses` or `budget`. Limit it with `uses_per_code`"));
+            return invalid("a ticket type has no `uses` or `budget`. Limit it with `uses_per_code`");
         }
         Ok(())
     }
@@ -133,7 +135,7 @@ impl UseLimit {
         };
         match text.parse::<u32>() {
             Ok(count @ 1..=USES_MAX) => Ok(Some(count)),
-            _ => Err(Problem::bad_request(message!("terms.count", text, 1, USES_MAX))),
+            _ => invalid(message!("terms.count", text, 1, USES_MAX)),
         }
     }
 }

@@ -154,7 +154,6 @@ impl Serialize for Cell {
     }
 }
 
-/// Running totals of a table's rows.
 pub struct Totals {
     columns: Vec<Column>,
     currency_column: Option<usize>,
@@ -217,7 +216,6 @@ impl Totals {
 }
 
 impl Table {
-    /// Creates a complete table, and computes its totals.
     pub fn new(about: Provenance, columns: &[Column], rows: Vec<Row>) -> Table {
         let mut totals = Totals::new(columns);
         rows.iter().for_each(|row| totals.add(row));

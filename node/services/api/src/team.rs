@@ -133,7 +133,6 @@ pub fn roles(names: &[String], organiser: &str) -> Result<Roles, Problem> {
     Roles::new(roles.map_err(Problem::bad_request)?).ok_or_else(|| Problem::bad_request("roles: choose at least one"))
 }
 
-/// Returns the username for an email address.
 pub fn username(email: &str) -> Result<String, Problem> {
     let address = onsale_units::email::to_ascii(email)
         .map_err(|error| Problem::bad_request(onsale_units::message!("team.email", error)))?;

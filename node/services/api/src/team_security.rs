@@ -1,4 +1,5 @@
-//! Second factors and derived access as JSON. Types that hold a secret do not implement `Debug`.
+//! JSON types for second factors, and for *derived access*: the keys and links that end with a member's own access.
+//! Types that hold a secret do not implement `Debug`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

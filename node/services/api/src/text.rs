@@ -2,7 +2,6 @@
 
 use crate::timestamp;
 
-/// Formats a 16-byte ID as a UUID.
 pub fn id_text(id: u128) -> String {
     uuid::Uuid::from_u128(id).to_string()
 }

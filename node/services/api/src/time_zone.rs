@@ -9,9 +9,11 @@ use jiff::{Timestamp, ToSpan as _};
 
 use crate::timestamp;
 
-/// A time zone and its name.
 #[derive(Clone, Debug)]
-pub struct Zone(TimeZone, String);
+pub struct Zone {
+    rules: TimeZone,
+    name: String,
+}
 
 /// A timestamp with the venue's UTC offset at that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,9 +29,8 @@ impl Zone {
             "" => Some(Zone::default()),
             offset if offset.starts_with(['+', '-']) => Zone::fixed(offset),
             name => {
-                let zone = TimeZoneDatabase::bundled().get(name).ok()?;
-                let name = zone.iana_name()?.to_owned();
-                Some(Zone(zone, name))
+                let rules = TimeZoneDatabase::bundled().get(name).ok()?;
+                Some(Zone { name: rules.iana_name()?.to_owned(), rules })
             }
         }
     }
@@ -40,9 +41,9 @@ impl Zone {
         if minutes == 0 {
             return Some(Zone::default());
         }
-        let zone = TimeZone::fixed(Offset::from_seconds(minutes as i32 * 60).ok()?);
+        let rules = TimeZone::fixed(Offset::from_seconds(minutes as i32 * 60).ok()?);
         let (sign, hours, minutes) = (&offset[..1], minutes.abs() / 60, minutes.abs() % 60);
-        Some(Zone(zone, format!("{sign}{hours:02}:{minutes:02}")))
+        Some(Zone { rules, name: format!("{sign}{hours:02}:{minutes:02}") })
     }
 
     /// Returns a timestamp's explicit offset as a zone. `Z` does not count, because it says nothing about the venue.
@@ -52,12 +53,11 @@ impl Zone {
     }
 
     pub fn name(&self) -> &str {
-        &self.1
+        &self.name
     }
 
-    /// Returns the local date and time.
     pub fn civil(&self, unix_ms: i64) -> DateTime {
-        self.0.to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
+        self.rules.to_datetime(Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX))
     }
 
     /// Formats a time like `2027-02-01 19:30`.
@@ -86,7 +86,7 @@ impl Zone {
     /// Returns the offset at a time and its next changes, as pairs of a timestamp and the offset in milliseconds.
     pub(crate) fn offsets_from(&self, unix_ms: i64, changes: usize) -> Vec<(u64, i64)> {
         let start = Timestamp::from_millisecond(unix_ms).unwrap_or(Timestamp::MAX);
-        let later = self.0.following(start).take(changes);
+        let later = self.rules.following(start).take(changes);
         std::iter::once(unix_ms)
             .chain(later.map(|it| it.timestamp().as_millisecond()))
             .map(|at_ms| (at_ms as u64, self.local(at_ms).clock_ms() - at_ms))
@@ -95,11 +95,11 @@ impl Zone {
 
     fn wall_clock_to_unix(&self, clock_ms: i64) -> Option<i64> {
         let clock = Offset::UTC.to_datetime(Timestamp::from_millisecond(clock_ms).ok()?);
-        Some(self.0.to_timestamp(clock).ok()?.as_millisecond())
+        Some(self.rules.to_timestamp(clock).ok()?.as_millisecond())
     }
 
     pub fn local(&self, unix_ms: i64) -> Local {
-        let offset = Timestamp::from_millisecond(unix_ms).map(|at| self.0.to_offset(at));
+        let offset = Timestamp::from_millisecond(unix_ms).map(|at| self.rules.to_offset(at));
         // Local mean times before 1900 have seconds in their offsets, which RFC 3339 cannot express.
         let offset_s = offset.map_or(0, |offset| offset.seconds() / 60 * 60);
         Local { unix_ms, offset_s }
@@ -109,10 +109,10 @@ impl Zone {
     pub fn day_start(&self, unix_ms: i64, of_week: bool) -> i64 {
         let start = || {
             let timestamp = Timestamp::from_millisecond(unix_ms).ok()?;
-            let date = self.0.to_datetime(timestamp).date();
+            let date = self.rules.to_datetime(timestamp).date();
             let back = if of_week { date.weekday().to_monday_zero_offset() } else { 0 };
             let date = date.checked_sub(back.days()).ok()?;
-            let midnight = self.0.to_timestamp(date.at(0, 0, 0, 0)).ok()?;
+            let midnight = self.rules.to_timestamp(date.at(0, 0, 0, 0)).ok()?;
             Some(midnight.as_millisecond())
         };
         start().unwrap_or(unix_ms)
@@ -121,7 +121,7 @@ impl Zone {
 
 impl Default for Zone {
     fn default() -> Zone {
-        Zone(TimeZone::UTC, "UTC".into())
+        Zone { rules: TimeZone::UTC, name: "UTC".into() }
     }
 }
 

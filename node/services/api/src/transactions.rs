@@ -1,4 +1,5 @@
-//! The work that is pending between actors, and the discrepancies that the resolver has found.
+//! Describes for operators the unfinished work between actors, and *discrepancies*: transactions of which one actor's
+//! part was lost, or that overspent a shared limit. The *resolver* is the task that finds them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -16,7 +17,6 @@ use crate::ledger::format_amount;
 use crate::problem::Problem;
 use crate::text::id_text;
 
-/// The most items in each list.
 pub const ITEMS_MAX: usize = 500;
 /// The most orders that a sentence names.
 const NAMED_ORDERS_MAX: usize = 20;
@@ -28,13 +28,13 @@ pub struct TransactionList {
     /// The oldest 500, oldest first.
     pub discrepancies: Vec<DiscrepancyView>,
     /// The events and organisers that could not be read, so their work is not listed.
-    pub unreachable_actors: BTreeSet<u64>,
+    pub unreachable_actors: BTreeSet<SaleId>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct PendingWork {
     /// The ID of the event or organiser that waits.
-    pub actor_id: u64,
+    pub actor_id: SaleId,
     /// message, transaction, legacy (begun before log level 4) or reinstatement.
     pub kind: String,
     /// The kind of work, such as `exchange`.
@@ -42,7 +42,7 @@ pub struct PendingWork {
     /// waiting, prepared, aborted, committed or reversed.
     pub state: String,
     /// The actors that it waits for. 0 is the cluster's directory of events.
-    pub peers: Vec<u64>,
+    pub peers: Vec<SaleId>,
     pub orders: Vec<AffectedOrder>,
     /// The seconds since its latest step, if that time is recorded.
     pub age_s: Option<u64>,
@@ -55,13 +55,13 @@ pub struct PendingWork {
 pub struct DiscrepancyView {
     pub discrepancy_id: String,
     /// The ID of the event or organiser that reports it.
-    pub actor_id: u64,
+    pub actor_id: SaleId,
     /// The kind of work, such as `exchange`.
     pub subject: String,
     /// What became of that actor's part: redone, lost, compensated, kept or overspent. Later versions may add more.
     pub finding: String,
     /// The actor whose part is lost, if that is another one.
-    pub peer: Option<u64>,
+    pub peer: Option<SaleId>,
     pub orders: Vec<AffectedOrder>,
     pub age_s: u64,
     /// What happened, and what to do.
@@ -70,7 +70,7 @@ pub struct DiscrepancyView {
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct AffectedOrder {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: String,
 }
 
@@ -78,7 +78,7 @@ pub struct AffectedOrder {
 #[serde(deny_unknown_fields)]
 pub struct ResolverQuery {
     /// The ID of one event or organiser. Defaults to all.
-    pub actor_id: Option<u64>,
+    pub actor_id: Option<SaleId>,
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -86,7 +86,7 @@ pub struct ResolverStarted {
     /// The number of actors in which the resolver has started.
     pub actors: usize,
     /// The events and organisers that did not answer in time.
-    pub unreachable_actors: BTreeSet<u64>,
+    pub unreachable_actors: BTreeSet<SaleId>,
 }
 
 impl TransactionList {
@@ -110,11 +110,11 @@ impl TransactionList {
 impl PendingWork {
     pub fn new(actor: SaleId, work: &Pending, now_ms: u64) -> PendingWork {
         PendingWork {
-            actor_id: actor.0,
+            actor_id: actor,
             kind: work.kind.name().into(),
             subject: work.subject.into(),
             state: work.state.into(),
-            peers: work.peers.iter().map(|it| it.0).collect(),
+            peers: work.peers.to_vec(),
             orders: AffectedOrder::list(&work.orders),
             age_s: work.since_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
             count: work.count,
@@ -127,29 +127,28 @@ impl DiscrepancyView {
         let (finding, peer) = match found.finding {
             Finding::Redone => ("redone", None),
             Finding::Lost { .. } => ("lost", None),
-            Finding::Compensated { peer } => ("compensated", Some(peer.0)),
-            Finding::Kept { peer } => ("kept", Some(peer.0)),
+            Finding::Compensated { peer } => ("compensated", Some(peer)),
+            Finding::Kept { peer } => ("kept", Some(peer)),
             Finding::Overspent { .. } => ("overspent", None),
         };
         let result = describe_finding(actor, sale, found);
         let (Serial { epoch, number }, orders) = (found.serial, AffectedOrder::list(&found.orders));
         let work = name_work(&found.subject, &orders);
         DiscrepancyView {
-            discrepancy_id: format!("{}-{epoch}-{number}", actor.0),
-            actor_id: actor.0,
+            discrepancy_id: format!("{actor}-{epoch}-{number}"),
+            actor_id: actor,
             subject: found.subject.clone(),
             finding: finding.into(),
             peer,
             orders,
             age_s: now_ms.saturating_sub(found.serial.issued_at_ms()) / 1_000,
-            detail: format!("{work}: the part of {} {result}", name_actor(actor.0)),
+            detail: format!("{work}: the part of {} {result}", name_actor(actor)),
         }
     }
 
-    /// Returns the actor and the serial in a `discrepancy_id`.
-    pub fn parse_id(id: &str) -> Result<(u64, Serial), Problem> {
+    pub fn parse_id(id: &str) -> Result<(SaleId, Serial), Problem> {
         match Vec::from_iter(id.split('-').map(|part| part.parse::<u64>().ok()))[..] {
-            [Some(actor), Some(epoch), Some(number)] => Ok((actor, Serial { epoch, number })),
+            [Some(actor), Some(epoch), Some(number)] => Ok((SaleId(actor), Serial { epoch, number })),
             _ => Err(Problem::bad_request(format!(
                 "discrepancy_id: {id:?} is not valid. Copy it from `onsale ctl transactions list`"
             ))),
@@ -163,7 +162,7 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
         Finding::Kept { peer } if found.subject == onsale_domain::orders::purchase::SUBJECT => format!(
             "disagrees with {}: a return or a chargeback that one of them knows is lost in the other. Take those \
              tickets back again, or have the provider send the dispute again. Nothing is refunded twice",
-            name_actor(peer.0)
+            name_actor(peer)
         ),
         Finding::Redone => "was lost, and has been carried out again. If it sold any, send the tickets again, \
             because their codes may have changed"
@@ -171,7 +170,9 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
         Finding::Lost { why: Rejection::ImportAborted } => "is lost, but other events may have kept their rows. \
             Import the same file again, which adds only the missing rows"
             .into(),
-        Finding::Lost { why: Rejection::UnknownOrder } if found.subject == "exchange" => describe_orphan(sale, found),
+        Finding::Lost { why: Rejection::UnknownOrder } if found.subject == "exchange" => {
+            describe_lost_exchange(sale, found)
+        }
         Finding::Lost { why } => {
             let reason = match why {
                 Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),
@@ -185,12 +186,12 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
         Finding::Compensated { peer } => format!(
             "is compensated, because the part of {} is lost. Its tickets are cancelled. Notify the buyer, and pay \
              any refund that the order shows. The lost part's discrepancy says whether more is due",
-            name_actor(peer.0)
+            name_actor(peer)
         ),
         Finding::Kept { peer } => format!(
             "stays in effect, although the part of {} is lost. Enter the missing part without taking money again, \
              or cancel this one",
-            name_actor(peer.0)
+            name_actor(peer)
         ),
         Finding::Overspent { excess } => {
             format!("exceeds a shared limit by {excess} uses, or minor units of a budget. The orders keep their prices")
@@ -199,7 +200,7 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
 }
 
 /// Says what has become of an exchange whose old order is lost.
-fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
+fn describe_lost_exchange(sale: &Sale, found: &Discrepancy) -> String {
     let reversed = sale.protocol().transactions().find_map(|(_, it)| match (&it.plan.work, it.status) {
         (Work::Exchange(work), Status::Reversed { .. }) if it.plan.orders() == found.orders => Some(work),
         _ => None,
@@ -207,9 +208,8 @@ fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
     match reversed.map(|it| it.inheritance.purchase) {
         Some((event, order)) => format!(
             "is lost with its order. The exchange is reversed, because the buyer has an earlier order or a refund. \
-             The purchase began with order {} of event {}: check the lost refunds that its provider reports",
-            id_text(order.0),
-            event.0
+             The purchase began with order {} of event {event}: check the lost refunds that its provider reports",
+            id_text(order.0)
         ),
         None => "is lost with its order. The new tickets stay valid until that order's payment is refunded, or the \
             buyer has an earlier order again. Check with the buyer before you refund it"
@@ -253,16 +253,14 @@ fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Optio
 
 impl AffectedOrder {
     pub fn list(orders: &[(SaleId, OrderId)]) -> Vec<AffectedOrder> {
-        let orders =
-            orders.iter().map(|(event, order)| AffectedOrder { event_id: event.0, order_id: id_text(order.0) });
-        orders.collect()
+        orders.iter().map(|(event, order)| AffectedOrder { event_id: *event, order_id: id_text(order.0) }).collect()
     }
 }
 
-pub fn name_actor(id: u64) -> String {
-    match SaleId(id) {
+pub fn name_actor(id: SaleId) -> String {
+    match id {
         DIRECTORY => "the directory".into(),
-        actor if actor.is_organiser() => format!("organiser {id}"),
+        _ if id.is_organiser() => format!("organiser {id}"),
         _ => format!("event {id}"),
     }
 }

@@ -12,6 +12,7 @@ use onsale_api::audit::line::{Change, DONE, Leg, Line, Money, TreeHead, UNKNOWN}
 use onsale_api::ledger::{account_name, cause_name, currency_name};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::CommandKind;
 use onsale_domain::money::ledger::{Ledger, Posting};
 use onsale_domain::sale::audit_log::{AuditLog as SaleLog, DELETION, Record};
@@ -31,8 +32,8 @@ pub struct AuditLog {
 
 enum Records {
     Cluster(onsale_map::RootAuditLog),
-    Changes(u64, Arc<SaleLog>),
-    Money(u64, Arc<SaleLog>),
+    Changes(SaleId, Arc<SaleLog>),
+    Money(SaleId, Arc<SaleLog>),
 }
 
 /// The part of a record that a search filters on. It is cheaper to read than a [`Line`].
@@ -51,7 +52,7 @@ impl AuditLog {
 
     /// Returns an event's non-empty logs. Each name ends with the time of the first record, because a deleted event's
     /// ID can be reused.
-    pub fn of_event(event_id: u64, log: &Arc<SaleLog>) -> impl Iterator<Item = AuditLog> + use<> {
+    pub fn of_event(event_id: SaleId, log: &Arc<SaleLog>) -> impl Iterator<Item = AuditLog> + use<> {
         let changes = log.record(0).map(|first| AuditLog {
             name: format!("event/{event_id}/changes/{}", first.at_ms),
             records: Records::Changes(event_id, Arc::clone(log)),
@@ -72,27 +73,23 @@ impl AuditLog {
     }
 
     /// Returns, for each event, the index of its last removal from the cluster map. Only the cluster's log has any.
-    pub fn removals(&self) -> BTreeMap<u64, usize> {
-        let Records::Cluster(log) = &self.records else {
-            return BTreeMap::new();
-        };
-        let records = log.iter().enumerate();
-        records
-            .filter(|(_, it)| it.change == "remove_sale" && it.rejection == 0)
-            .map(|(index, it)| (decode_caller(&it.principal, it.sale_id).event_id, index))
+    pub fn removals(&self) -> BTreeMap<SaleId, usize> {
+        let Records::Cluster(log) = &self.records else { return BTreeMap::new() };
+        log.iter()
+            .enumerate()
+            .filter(|(_, record)| record.change == "remove_sale" && record.rejection == 0)
+            .map(|(index, record)| (SaleId(decode_caller(&record.principal, SaleId(record.sale_id)).event_id), index))
             .collect()
     }
 
     /// Returns when each event last left an organiser other than this one. Only the cluster's log has any.
-    pub(crate) fn arrivals_ms(&self, organiser: &str) -> BTreeMap<u64, u64> {
-        let Records::Cluster(log) = &self.records else {
-            return BTreeMap::new();
-        };
+    pub(crate) fn arrivals_ms(&self, organiser: &str) -> BTreeMap<SaleId, u64> {
+        let Records::Cluster(log) = &self.records else { return BTreeMap::new() };
         // Only a description that moves the event is tagged, with the organiser that it leaves.
         log.iter()
-            .filter(|it| it.change == "describe_sale" && it.rejection == 0)
-            .filter(|it| !["", organiser].contains(&decode_caller(&it.principal, 0).organiser.as_str()))
-            .map(|it| (it.sale_id, it.at_ms))
+            .filter(|record| record.change == "describe_sale" && record.rejection == 0)
+            .filter(|record| !["", organiser].contains(&decode_caller(&record.principal, SaleId(0)).organiser.as_str()))
+            .map(|record| (SaleId(record.sale_id), record.at_ms))
             .collect()
     }
 
@@ -113,7 +110,7 @@ impl AuditLog {
         Some(match &self.records {
             Records::Cluster(log) => match log.get(index)? {
                 AuditRecord { tree_head: Some(_), .. } => Summary::TreeHead,
-                record => Summary::Change(decode_caller(&record.principal, record.sale_id)),
+                record => Summary::Change(decode_caller(&record.principal, SaleId(record.sale_id))),
             },
             Records::Changes(event_id, log) => Summary::Change(decode_caller(&log.record(index)?.principal, *event_id)),
             Records::Money(..) => Summary::Money,
@@ -139,7 +136,7 @@ impl AuditLog {
 }
 
 /// Returns the event ID in a log's name.
-pub fn event_of(name: &str) -> Option<u64> {
+pub fn event_of(name: &str) -> Option<SaleId> {
     name.strip_prefix("event/")?.split('/').next()?.parse().ok()
 }
 
@@ -154,7 +151,7 @@ pub enum Name {
 }
 
 /// Parses the name of a change log or a test ledger. Returns `None` for a real ledger.
-pub(crate) fn read_name(name: &str) -> Option<(u64, Name)> {
+pub(crate) fn read_name(name: &str) -> Option<(SaleId, Name)> {
     let parts: Vec<&str> = name.split('/').collect();
     let parsed = match parts[..] {
         ["event", _, "changes", created_ms] => Name::Changes { created_ms: created_ms.parse().ok()? },
@@ -168,10 +165,8 @@ pub(crate) fn read_name(name: &str) -> Option<(u64, Name)> {
     Some((event_of(name)?, parsed))
 }
 
-fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
-    let Some(run) = log.test_run else {
-        return format!("event/{event_id}/money/{began_ms}");
-    };
+fn ledger_name(event_id: SaleId, log: &SaleLog, began_ms: u64) -> String {
+    let Some(run) = log.test_run else { return format!("event/{event_id}/money/{began_ms}") };
     // A ledger's name must stay fixed once it has a tree head. So use 0, not the time of the event's first change,
     // unless that change preceded the ledger.
     let created_ms = log.record(0).map(|first| first.at_ms);
@@ -180,11 +175,11 @@ fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
 }
 
 /// Decodes a record's caller. A non-zero `event_id` overrides the one that was taken from the request's path.
-fn decode_caller(bytes: &[u8], event_id: u64) -> Byline {
+fn decode_caller(bytes: &[u8], event_id: SaleId) -> Byline {
     let mut caller = Byline::decode(bytes).unwrap_or_default();
     // An organiser's actor is not an event. Its records name the organiser instead.
-    if event_id != 0 && !onsale_core::ids::SaleId(event_id).is_organiser() {
-        caller.event_id = event_id;
+    if event_id != SaleId(0) && !event_id.is_organiser() {
+        caller.event_id = event_id.0;
     }
     caller
 }
@@ -216,7 +211,7 @@ fn change_line(caller: Byline, command: &str, subject: &str, outcome: &str) -> L
         subject: non_empty(&subject),
         outcome: outcome.to_owned(),
     };
-    Line { event_id: Some(caller.event_id).filter(|id| *id != 0), change: Some(change), ..Line::default() }
+    Line { event_id: Some(caller.event_id).filter(|id| *id != 0).map(SaleId), change: Some(change), ..Line::default() }
 }
 
 fn cluster_line(record: &AuditRecord) -> Line {
@@ -231,15 +226,13 @@ fn cluster_line(record: &AuditRecord) -> Line {
     }
     let outcome = match record.rejection {
         0 => DONE,
-        number => {
-            (MapRejection::try_from(number).unwrap_or_default()).as_str_name().trim_start_matches("MAP_REJECTION_")
-        }
+        number => MapRejection::try_from(number).unwrap_or_default().as_str_name().trim_start_matches("MAP_REJECTION_"),
     };
-    let caller = decode_caller(&record.principal, record.sale_id);
+    let caller = decode_caller(&record.principal, SaleId(record.sale_id));
     change_line(caller, &record.change, &record.subject, outcome)
 }
 
-fn command_line(event_id: u64, record: &Record) -> Line {
+fn command_line(event_id: SaleId, record: &Record) -> Line {
     let outcome = match i32::from(record.rejection) {
         0 => DONE,
         number => (RejectionReason::try_from(number).unwrap_or_default())
@@ -276,7 +269,7 @@ fn subject_of(kind: u8, caller: &Byline) -> Option<String> {
     Some(format!("{noun} {id}"))
 }
 
-fn posting_line(event_id: u64, ledger: &Ledger, posting: &Posting) -> Line {
+fn posting_line(event_id: SaleId, ledger: &Ledger, posting: &Posting) -> Line {
     let legs = posting.legs.iter().map(|leg| Leg {
         account: account_name(ledger, leg.account),
         currency: currency_name(leg.currency),

@@ -55,9 +55,7 @@ impl Signer {
 
     fn named(name: String, secret: &[u8; 32]) -> Signer {
         let secret = SigningKey::from_bytes(secret);
-        let public = secret.verifying_key();
-        let key = Key { name, public };
-        Signer { key, secret }
+        Signer { key: Key { name, public: secret.verifying_key() }, secret }
     }
 
     pub fn checkpoint(&self, size: u64, root: Hash) -> String {
@@ -99,13 +97,12 @@ impl Key {
         let (text, signatures) = (&note[..=gap], &note[gap + 2..]);
         let mut is_signed = false;
         for line in signatures.lines() {
-            let parts = line.strip_prefix(SIGNATURE_PREFIX);
-            let (name, bytes) = parts
+            let (name, bytes) = line
+                .strip_prefix(SIGNATURE_PREFIX)
                 .and_then(|parts| parts.split_once(' '))
                 .and_then(|(name, bytes)| Some((name, STANDARD.decode(bytes).ok()?)))
                 .ok_or(NoteError::Malformed(
-                    "a signature line must consist of an em dash in UTF-8, a name and \
-                     base64 data",
+                    "a signature line must consist of an em dash in UTF-8, a name and base64 data",
                 ))?;
             if let Some(signature) = bytes.strip_prefix(&self.id()).filter(|_| name == self.name) {
                 Signature::from_slice(signature)
@@ -114,8 +111,7 @@ impl Key {
                 is_signed = true;
             }
         }
-        let signed = is_signed.then_some(text);
-        signed.ok_or_else(|| NoteError::AnotherSigner(self.to_string()))
+        if is_signed { Ok(text) } else { Err(NoteError::AnotherSigner(self.to_string())) }
     }
 }
 
@@ -127,10 +123,7 @@ impl fmt::Display for Key {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "is not a valid public key. Use the NAME+ID+KEY value that `onsale ctl audit checkpoint` \
-     prints"
-)]
+#[error("is not a valid public key. Use the NAME+ID+KEY value that `onsale ctl audit checkpoint` prints")]
 pub struct NotAKey;
 
 impl FromStr for Key {
@@ -151,8 +144,7 @@ impl FromStr for Key {
 
 /// Restores a note to its signed form after an editor or email program has changed its spaces or line endings.
 pub(crate) fn as_signed(saved: &str) -> String {
-    let lines = saved.trim().lines();
-    lines.flat_map(|line| [line.trim(), "\n"]).collect()
+    saved.trim().lines().flat_map(|line| [line.trim(), "\n"]).collect()
 }
 
 #[cfg(test)]

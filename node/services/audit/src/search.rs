@@ -13,6 +13,7 @@ use onsale_api::former_routes::current_path;
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::Byline;
 
 use crate::log::{AuditLog, Summary};
@@ -32,14 +33,14 @@ pub struct Search {
     from_ms: u64,
     /// Earlier records belong to later pages, because some logs of their time are not loaded.
     loaded_from_ms: u64,
-    /// By event. Its earlier records are another organiser's.
-    arrivals_ms: BTreeMap<u64, u64>,
+    /// When each event moved to the caller's organiser. Its earlier records are another organiser's.
+    arrivals_ms: BTreeMap<SaleId, u64>,
     /// The exclusive upper bound, as an owned [`SortKey`].
     end: (u64, String, u64),
     page_size: usize,
     role: Roles,
     /// The requested events that the caller may read. `None` selects all records, including those without an event.
-    events: Option<BTreeSet<u64>>,
+    events: Option<BTreeSet<SaleId>>,
     /// Whether the caller is restricted to an organiser. If so, records of deleted events are hidden, because a reused
     /// ID may have belonged to another organiser.
     pub is_bound: bool,
@@ -49,15 +50,10 @@ pub struct Search {
 
 impl Search {
     /// Validates a query. `allowed` lists the events of the caller's organiser, if the caller is restricted to one.
-    pub fn new(query: Query, role: impl Into<Roles>, allowed: Option<BTreeSet<u64>>) -> Result<Search, String> {
+    pub fn new(query: Query, role: impl Into<Roles>, allowed: Option<BTreeSet<SaleId>>) -> Result<Search, String> {
         let time = |name: &str, text: &Option<String>| {
             let parse = |text: &String| timestamp::parse(text.trim()).map(|ms| ms.max(0) as u64);
-            let invalid = || {
-                format!(
-                    "{name}: must be a date or timestamp, such as 2026-09-01 or \
-                 2026-09-01T19:30:00Z"
-                )
-            };
+            let invalid = || format!("{name}: must be a date or timestamp, such as 2026-09-01 or 2026-09-01T19:30:00Z");
             text.as_ref().map(|text| parse(text).ok_or_else(invalid)).transpose()
         };
         let until_ms = time("until", &query.until)?.unwrap_or(u64::MAX);
@@ -75,7 +71,7 @@ impl Search {
         }
         let is_bound = allowed.is_some();
         let events = match (query.event_id, allowed) {
-            (Some(id), Some(allowed)) => Some(allowed.into_iter().filter(|it| *it == id).collect()),
+            (Some(id), Some(allowed)) => Some(allowed.into_iter().filter(|other| *other == id).collect()),
             (Some(id), None) => Some([id].into()),
             (None, allowed) => allowed,
         };
@@ -93,7 +89,7 @@ impl Search {
         })
     }
 
-    pub fn wants_event(&self, event_id: u64) -> bool {
+    pub fn wants_event(&self, event_id: SaleId) -> bool {
         (self.events.as_ref()).is_none_or(|events| events.contains(&event_id))
     }
 
@@ -105,7 +101,7 @@ impl Search {
     }
 
     /// Takes the period of each archived event's records, and returns the events that this page does not need.
-    pub fn skip_archived(&mut self, periods_ms: &[(u64, (u64, u64))]) -> BTreeSet<u64> {
+    pub fn skip_archived(&mut self, periods_ms: &[(SaleId, (u64, u64))]) -> BTreeSet<SaleId> {
         let mut ends_ms = Vec::from_iter(periods_ms.iter().map(|(_, (_, last_ms))| *last_ms));
         ends_ms.retain(|last_ms| (self.from_ms..self.end.0).contains(last_ms));
         ends_ms.sort_unstable();
@@ -123,8 +119,7 @@ impl Search {
     /// Searches the logs. The caller must leave out those of events that `wants_event` rejects.
     pub fn run(&self, logs: &[AuditLog]) -> Page {
         let logs = Vec::from_iter(logs.iter().filter(|log| self.wants_log(log)));
-        let bound = logs.iter().filter(|_| self.is_bound);
-        let removals = Vec::from_iter(bound.map(|log| log.removals()));
+        let removals = Vec::from_iter(logs.iter().filter(|_| self.is_bound).map(|log| log.removals()));
         let previous = |log: usize, end: usize| {
             let index = end.checked_sub(1)?;
             let key = sort_key(logs[log], index);
@@ -142,11 +137,13 @@ impl Search {
             // A record at or before an event's last removal belongs to an earlier event with that ID. An event that
             // was never removed gives `None`, which is less than any `Some`.
             let is_of_deleted_event = |summary: &Summary| match summary {
-                Summary::Change(change) => removals.get(log).and_then(|it| it.get(&change.event_id)) >= Some(&index),
+                Summary::Change(change) => {
+                    removals.get(log).and_then(|events| events.get(&SaleId(change.event_id))) >= Some(&index)
+                }
                 Summary::Money | Summary::TreeHead => false,
             };
             let summary = logs[log].summary(index);
-            if summary.is_some_and(|it| self.wants(&it) && !is_of_deleted_event(&it))
+            if summary.is_some_and(|summary| self.wants(&summary) && !is_of_deleted_event(&summary))
                 && let Some(line) = logs[log].line(index)
                 && line.event_id.and_then(|id| self.arrivals_ms.get(&id)) <= Some(&key.0)
             {
@@ -161,7 +158,6 @@ impl Search {
         self.page(lines, stop)
     }
 
-    /// Removes the parts of a record that the caller may not see.
     fn redact(&self, mut line: Line) -> Line {
         if let Some(change) = &mut line.change {
             // Together with a redacted copy of the file, the hash could confirm a guessed promo code.
@@ -179,8 +175,7 @@ impl Search {
     /// Merges the pages from several Raft groups into one.
     pub fn merge(&self, pages: Vec<Page>) -> Page {
         // The result is complete only as far back as every group has searched.
-        let tokens = pages.iter().filter_map(|page| page.next_page.as_deref());
-        let stop = tokens.filter_map(parse_page_token).max();
+        let stop = pages.iter().filter_map(|page| page.next_page.as_deref()).filter_map(parse_page_token).max();
         let stop = stop.as_ref().map(|(at_ms, log, number)| (*at_ms, log.as_str(), *number));
         let mut lines: Vec<Line> = pages.into_iter().flat_map(|page| page.records).collect();
         lines.retain(|line| Some(line_key(line)) >= stop);
@@ -239,7 +234,7 @@ impl Search {
                 let is_route = |part: &str| route_contains(&caller.route, part);
                 actor.as_deref().is_none_or(is_actor)
                     && route.as_deref().is_none_or(is_route)
-                    && (is_own_key || self.wants_event(caller.event_id))
+                    && (is_own_key || self.wants_event(SaleId(caller.event_id)))
                     && !(self.query.destinations && caller.changed_values.is_empty())
                     && may_read(self.role, caller)
             }
@@ -259,7 +254,7 @@ fn route_contains(route: &str, part: &str) -> bool {
 /// right to make the request.
 fn may_read(role: Roles, caller: &Byline) -> bool {
     use Right::*;
-    let needed = Right::ALL.into_iter().find(|it| it.name() == caller.right);
+    let needed = Right::ALL.into_iter().find(|right| right.name() == caller.right);
     let read_right = needed.map(|needed| match needed {
         ManageEvents | PauseSales => ReadEvents,
         Sell | SellAtCounter | ManageOrders | CheckTickets => ReadOrders,

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use onsale_api::audit::{Kind, Lines, Query, SignedCheckpoint};
 use onsale_auth::role::Role;
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
@@ -82,7 +82,7 @@ impl History {
         let providers = vec![ShortString::new("stripe").unwrap()];
         let stored = ((self.records.clone(), self.test_run), (providers, self.postings.clone()));
         let log = SaleLog::from_bytes(&stored.to_bytes()).unwrap();
-        AuditLog::of_event(7, &Arc::new(log)).collect()
+        AuditLog::of_event(SaleId(7), &Arc::new(log)).collect()
     }
 
     /// Returns the event's changes, its ledger if it has postings, and the cluster's log, in that order.
@@ -460,7 +460,7 @@ fn limited_scan_stops_early_and_misses_nothing() {
 fn page_loads_only_a_few_archived_events() {
     let events = Vec::from_iter((1..=50).map(|id| {
         let records = [0, 15].map(|ms| record(START_MS + id * 10 + ms, "anna"));
-        (id, Arc::new(SaleLog::new(records.into())))
+        (SaleId(id), Arc::new(SaleLog::new(records.into())))
     }));
     let periods = Vec::from_iter(events.iter().map(|(id, log)| (*id, log.period_ms())));
     let (mut query, mut times) = (Query::default(), Vec::new());
@@ -507,7 +507,7 @@ fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
     let route = "POST /v1/events/{event_id}/books/close";
     let caller = Byline { route: route.into(), ..Byline::decode(&*encoded_caller("anna")).unwrap() };
     let stored = Record { principal: Arc::new(caller.encode_to_vec()), ..record(START_MS, "anna") };
-    let logs = Vec::from_iter(AuditLog::of_event(7, &Arc::new(SaleLog::new(vec![stored]))));
+    let logs = Vec::from_iter(AuditLog::of_event(SaleId(7), &Arc::new(SaleLog::new(vec![stored]))));
     assert_eq!(logs[0].line(0).unwrap().change.unwrap().route, route);
     for (part, expected) in [
         ("/books/close", 1),
@@ -526,18 +526,18 @@ fn record_of_a_former_route_is_unchanged_and_matches_the_current_one() {
 fn search_handles_a_year_of_records() {
     const EVENTS: u64 = 1_000;
     const PER_EVENT: u64 = 1_000;
-    let event_logs = |event_id: u64| {
+    let event_logs = |event_id: SaleId| {
         let actor = |number| {
-            if (event_id, number) == (500, 0) { "rare" } else { "anna" }
+            if (event_id, number) == (SaleId(500), 0) { "rare" } else { "anna" }
         };
         let records = (0..PER_EVENT).map(|number| {
             // This step spreads a million records over 365 days.
-            let at_ms = START_MS + (number * EVENTS + event_id) * 31_536;
+            let at_ms = START_MS + (number * EVENTS + event_id.0) * 31_536;
             record(at_ms, actor(number))
         });
         AuditLog::of_event(event_id, &Arc::new(SaleLog::new(records.collect())))
     };
-    let logs: Vec<AuditLog> = (1..=EVENTS).flat_map(event_logs).collect();
+    let logs: Vec<AuditLog> = (1..=EVENTS).map(SaleId).flat_map(event_logs).collect();
     for (query, expected) in [("", 100), ("until=2026-07-01", 100), ("actor=rare", 1), ("route=/refund", 0)] {
         let query = Query { kind: Some(Kind::Changes), ..serde_urlencoded::from_str(query).unwrap() };
         let name = serde_urlencoded::to_string(&query).unwrap();

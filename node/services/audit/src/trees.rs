@@ -21,8 +21,7 @@ impl MerkleTrees {
     /// Returns the root hash over all records of a log.
     pub fn root(&mut self, log: &AuditLog) -> Hash {
         let (tree, last) = self.cache.entry(log.name.clone()).or_default();
-        let last_index = (tree.len() as usize).checked_sub(1);
-        let last_line = last_index.and_then(|index| log.line(index));
+        let last_line = (tree.len() as usize).checked_sub(1).and_then(|index| log.line(index));
         if last_line.map(|line| line.leaf()) != *last {
             // This snapshot is older than the cached tree, so start again.
             (*tree, *last) = Default::default();
@@ -41,7 +40,7 @@ impl MerkleTrees {
         logs: &[AuditLog],
         cluster: &onsale_map::RootAuditLog,
     ) -> Vec<Seal> {
-        let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
+        let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|log| (&*log.name, 0)).collect();
         self.cache.retain(|name, _| signed_sizes.contains_key(&**name));
         for head in cluster.iter().filter_map(|record| record.tree_head.as_ref()) {
             if let Some(size) = signed_sizes.get_mut(&*head.log_name) {

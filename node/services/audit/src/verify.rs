@@ -17,6 +17,7 @@ use base64::engine::general_purpose::STANDARD;
 use onsale_api::audit::line::{DONE, Line};
 use onsale_api::sets::set_of;
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_core::waiting_room::merkle::{Tree, leaf_hash};
 
 pub use self::error::VerifyError;
@@ -47,7 +48,7 @@ struct Head {
 type Heads = BTreeMap<u64, Vec<Head>>;
 
 /// The times at which test data was reset, by event ID and the time of the event's first change.
-type Reopenings = BTreeMap<(u64, u64), Vec<u64>>;
+type Resets = BTreeMap<(SaleId, u64), Vec<u64>>;
 
 pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>) -> Result<Verdict, VerifyError> {
     let mut file = Reader::new(export)?;
@@ -70,15 +71,12 @@ pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>
             let size = saved_sizes.entry(head.trail.clone()).or_default();
             *size = head.size.max(*size);
         }
-        let root = head.root;
         let source = format!("the tree head in {CLUSTER} record {}", line.number);
-        let heads = pending.entry(head.trail).or_default();
-        let heads = heads.entry(head.size).or_default();
-        heads.push(Head { root, source });
+        pending.entry(head.trail).or_default().entry(head.size).or_default().push(Head { root: head.root, source });
     })?;
 
     // Verify the events' logs, and note when test data was reset.
-    let (mut log_count, mut reopenings) = (1, Reopenings::new());
+    let (mut log_count, mut resets) = (1, Resets::new());
     while let Some(name) = file.heading()? {
         let line = file.number - 1;
         let heads = pending.remove(&name);
@@ -90,7 +88,7 @@ pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>
                 && let Some((event_id, Name::Changes { created_ms })) = read_name(&name)
             {
                 let at_ms = timestamp::parse(&line.at).unwrap_or(0).max(0) as u64;
-                reopenings.entry((event_id, created_ms)).or_default().push(at_ms);
+                resets.entry((event_id, created_ms)).or_default().push(at_ms);
             }
         })?;
         log_count += 1;
@@ -99,7 +97,7 @@ pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>
     // The logs that are still pending were signed, but are not in the export.
     let ended_trials = set_of(pending.into_keys());
     for name in &ended_trials {
-        if !is_reset_test_ledger(name, &reopenings) {
+        if !is_reset_test_ledger(name, &resets) {
             return Err(VerifyError::Dropped(name.clone()));
         }
         saved_sizes.remove(name);
@@ -118,20 +116,18 @@ pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>
 /// Returns whether a log is the ledger of a test run that was reset. No other log may be missing from an export.
 ///
 /// Only the name marks a ledger as a test ledger, and a saved checkpoint fixes that name. The key holder can therefore
-/// append reopenings, but cannot turn a real ledger into a test ledger.
-fn is_reset_test_ledger(name: &str, reopenings: &Reopenings) -> bool {
-    let Some((event_id, Name::TestRun { number, created_ms, began_ms })) = read_name(name) else {
-        return false;
-    };
+/// append resets, but cannot turn a real ledger into a test ledger.
+fn is_reset_test_ledger(name: &str, resets: &Resets) -> bool {
+    let Some((event_id, Name::TestRun { number, created_ms, began_ms })) = read_name(name) else { return false };
     // Event IDs can be reused. If the name has no creation time (0), any event created since the ledger began counts.
     let incarnations = match created_ms {
         0 => (event_id, began_ms)..=(event_id, u64::MAX),
         _ => (event_id, created_ms)..=(event_id, created_ms),
     };
-    // The run was reset if the event has more reopenings than the run's `number`, or one after the run began. Both
-    // checks are needed: the count is too low after an unrecorded reopening, and timestamps cannot order records within
+    // The run was reset if the event has more resets than the run's `number`, or one after the run began. Both
+    // checks are needed: the count is too low after an unrecorded reset, and timestamps cannot order records within
     // one millisecond.
-    reopenings
+    resets
         .range(incarnations)
         .any(|(_, times)| times.len() as u64 > number || times.iter().any(|at_ms| *at_ms > began_ms))
 }
@@ -151,8 +147,7 @@ fn checkpoints(signer: &Key, export_note: &str, saved: &[SavedCheckpoint]) -> Re
     for SavedCheckpoint { name, note } in saved {
         saved_size = add(format!("the saved checkpoint {name}"), note)?.max(saved_size);
         if saved_size > size {
-            let name = name.clone();
-            return Err(VerifyError::Behind { name, size, kept_size: saved_size });
+            return Err(VerifyError::Behind { name: name.clone(), size, kept_size: saved_size });
         }
     }
     Ok((heads, saved_size))
@@ -191,12 +186,10 @@ impl<R: BufRead> Reader<R> {
         Ok(String::from_utf8_lossy(&self.take()?.unwrap_or_default()).into_owned())
     }
 
-    /// Returns whether the current section has another line.
     fn in_section(&self) -> bool {
         (self.line.as_ref()).is_some_and(|line| !line.starts_with(LOG_PREFIX.as_bytes()))
     }
 
-    /// Reads the key and the checkpoint.
     fn preamble(&mut self) -> Result<(Key, String), VerifyError> {
         let first = self.take()?.unwrap_or_default();
         if first.contains(&0) {
@@ -216,7 +209,6 @@ impl<R: BufRead> Reader<R> {
         Ok((key, note))
     }
 
-    /// Reads the name of the next log.
     fn heading(&mut self) -> Result<Option<String>, VerifyError> {
         if self.line.is_none() {
             return Ok(None);
@@ -250,8 +242,8 @@ impl<R: BufRead> Reader<R> {
             if let Some(heads) = heads.get(&number) {
                 let root = STANDARD.encode(tree.root());
                 if let Some(head) = heads.iter().find(|head| head.root != root) {
-                    let (first, last, source) = (verified + 1, number, head.source.clone());
-                    return Err(VerifyError::Rewritten { log: log_name(), first, last, said_by: source });
+                    let (first, source) = (verified + 1, head.source.clone());
+                    return Err(VerifyError::Rewritten { log: log_name(), first, last: number, said_by: source });
                 }
                 verified = number;
             }

@@ -8,12 +8,10 @@
 //! A file must equal the serialisation of its content byte for byte. The signature by the cluster's pass key covers
 //! what the shuffle cannot prove, such as why a visitor was removed.
 
-use std::fmt;
-
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use onsale_api::queue_evidence::{Content, Departure, Evidence, Visitor};
 use onsale_auth::pass::PassKey;
-use onsale_core::ids::VisitorId;
+use onsale_core::ids::{SaleId, VisitorId};
 use onsale_core::waiting_room::shuffle::{EvidenceEntry, Mismatch, Seed};
 use onsale_core::waiting_room::{Reason, Removal, shuffle};
 use serde::Serialize;
@@ -21,7 +19,7 @@ use serde::Serialize;
 /// A summary of a file that passed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub key_id: String,
     pub visitors: usize,
     pub lobby: u64,
@@ -42,40 +40,28 @@ pub enum EvidenceError {
     Signature { key_id: String },
     #[error("signed by key {found}, not by {expected}")]
     OtherKey { found: String, expected: String },
-    #[error("{}", MismatchMessage(.0))]
+    #[error("{}", describe(.0))]
     Misfit(Mismatch),
 }
 
-struct MismatchMessage<'a>(&'a Mismatch);
-
-impl fmt::Display for MismatchMessage<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            Mismatch::SeedHidden => write!(f, "the lobby has not been shuffled yet, so the seed is still secret"),
-            Mismatch::Commitment => write!(f, "the seed does not match the commitment"),
-            Mismatch::Root => write!(f, "the visitor list does not match the hash taken when the lobby closed"),
-            Mismatch::LobbyLen => write!(f, "the visitor list is shorter than the recorded lobby size"),
-            Mismatch::LaneLen { lane } => {
-                write!(f, "lane {lane} does not match its recorded length")
-            }
-            Mismatch::Place { number, expected } => {
-                write!(f, "visitor {number} belongs at position {expected}")
-            }
-            Mismatch::Overtaken { number } => {
-                write!(f, "visitor {number} was admitted before someone ahead of them")
-            }
-            Mismatch::PassedOver { number } => {
-                write!(f, "visitor {number} was skipped although enough tickets were available")
-            }
-            Mismatch::Removal { number } => {
-                write!(f, "visitor {number} was removed twice or never joined")
-            }
+fn describe(mismatch: &Mismatch) -> String {
+    match mismatch {
+        Mismatch::SeedHidden => "the lobby has not been shuffled yet, so the seed is still secret".into(),
+        Mismatch::Commitment => "the seed does not match the commitment".into(),
+        Mismatch::Root => "the visitor list does not match the hash taken when the lobby closed".into(),
+        Mismatch::LobbyLen => "the visitor list is shorter than the recorded lobby size".into(),
+        Mismatch::LaneLen { lane } => format!("lane {lane} does not match its recorded length"),
+        Mismatch::Place { number, expected } => format!("visitor {number} belongs at position {expected}"),
+        Mismatch::Overtaken { number } => format!("visitor {number} was admitted before someone ahead of them"),
+        Mismatch::PassedOver { number } => {
+            format!("visitor {number} was skipped although enough tickets were available")
         }
+        Mismatch::Removal { number } => format!("visitor {number} was removed twice or never joined"),
     }
 }
 
 /// Returns the contents of the evidence file.
-pub fn sign(event_id: u64, evidence: &shuffle::Evidence, entries: &[EvidenceEntry], key: &PassKey) -> Vec<u8> {
+pub fn sign(event_id: SaleId, evidence: &shuffle::Evidence, entries: &[EvidenceEntry], key: &PassKey) -> Vec<u8> {
     let content = Content {
         event_id,
         commitment: hex(&evidence.commitment),
@@ -106,8 +92,7 @@ pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceErro
     }
     verify_signature(&evidence, key_id)?;
     let content = evidence.content;
-    let entries = content.visitors.iter().map(decode_visitor);
-    let entries: Vec<EvidenceEntry> = entries.collect::<Result<_, _>>()?;
+    let entries: Vec<EvidenceEntry> = content.visitors.iter().map(decode_visitor).collect::<Result<_, _>>()?;
     let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
     let beacon = content.beacon.map(|text| unhex("beacon", &text));
     let published = shuffle::Evidence {
@@ -125,7 +110,7 @@ pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceErro
         key_id: evidence.key_id,
         visitors: entries.len(),
         lobby: content.lobby_len,
-        released: entries.iter().filter(|it| it.released_as.is_some()).count(),
+        released: entries.iter().filter(|entry| entry.released_as.is_some()).count(),
         removed: content.removals.len(),
         has_beacon: published.beacon.is_some(),
     })
@@ -141,8 +126,7 @@ fn verify_signature(evidence: &Evidence, expected: Option<&str>) -> Result<(), E
     let is_signed = VerifyingKey::from_bytes(&public)
         .is_ok_and(|key| key.verify_strict(&to_json(&evidence.content), &signature).is_ok());
     if !is_signed || found != evidence.key_id {
-        let key_id = evidence.key_id.clone();
-        return Err(EvidenceError::Signature { key_id });
+        return Err(EvidenceError::Signature { key_id: evidence.key_id.clone() });
     }
     Ok(())
 }
@@ -248,7 +232,7 @@ mod tests {
         room.run_timers(1_000);
         room.set_beacon([9; 32]).unwrap();
         room.admit_up_to(5, 2, 1_001, |_| {});
-        sign(4_711, &room.evidence(), &room.evidence_entries(), &PassKey::new([1; 32], 0))
+        sign(SaleId(4_711), &room.evidence(), &room.evidence_entries(), &PassKey::new([1; 32], 0))
     }
 
     #[test]

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::identity::Refused;
-use crate::pass::{Parts, PassKey};
+use crate::pass::{Parts, PassKey, encode_jwt};
 
 /// Both the issuer and the audience of these tokens.
 pub const ISSUER: &str = "onsale";
@@ -22,7 +22,7 @@ const ALGORITHM: &str = "EdDSA";
 
 const CLOCK_SKEW_MS: u64 = 10_000;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 struct Header<'a> {
     alg: &'a str,
     kid: &'a str,
@@ -45,7 +45,6 @@ struct Body {
     sid: Option<u32>,
 }
 
-/// The claims of a verified token.
 #[derive(Debug, PartialEq, Eq)]
 pub struct AccessClaims {
     pub key_id: String,
@@ -116,21 +115,13 @@ pub fn resign(keys: &[PassKey], session: &AccessClaims, fingerprint: &[u8]) -> O
 
 fn encode(keys: &[PassKey], body: &Body) -> Option<String> {
     let key = keys.first()?;
-    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
-    let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&header).ok()?);
-    text.push('.');
-    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(body).ok()?, &mut text);
-    let signature = SigningKey::from_bytes(&key.secret).sign(text.as_bytes());
-    text.push('.');
-    URL_SAFE_NO_PAD.encode_string(signature.to_bytes(), &mut text);
-    Some(text)
+    encode_jwt(&key.key_id, TYPE, body, |text| SigningKey::from_bytes(&key.secret).sign(text.as_bytes()))
 }
 
 /// Verifies a token that this cluster has signed.
 pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<AccessClaims, Refused> {
     let parts = Parts::parse(token.as_bytes()).ok_or(Refused::Invalid)?;
-    let header = serde_json::from_slice(&parts.header);
-    let Header { alg, kid, typ } = header.map_err(|_| Refused::Invalid)?;
+    let Header { alg, kid, typ } = serde_json::from_slice(&parts.header).map_err(|_| Refused::Invalid)?;
     if alg != ALGORITHM || typ != TYPE {
         return Err(Refused::Invalid);
     }
@@ -141,7 +132,7 @@ pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<AccessClaims, 
     if body.aud != ISSUER {
         Err(Refused::OtherAudience)
     } else if ends_ms <= now_ms {
-        Err(Refused::Ended)
+        Err(Refused::Expired)
     } else if body.iat.saturating_mul(1000) > now_ms.saturating_add(CLOCK_SKEW_MS) {
         Err(Refused::NotYet)
     } else {
@@ -193,7 +184,7 @@ mod tests {
         let claims = read(NOW_MS).unwrap();
         assert_eq!((&*claims.key_id, claims.ends_ms), ("00ab12cd", ends_ms));
         assert!(claims.is_for(b"hash") && !claims.is_for(b"another"));
-        assert_eq!(read(ends_ms), Err(Refused::Ended));
+        assert_eq!(read(ends_ms), Err(Refused::Expired));
         assert_eq!(read(NOW_MS - 60_000), Err(Refused::NotYet));
         let others = [PassKey::new([3; 32], 0)];
         assert_eq!(super::read(&others, &token, NOW_MS), Err(Refused::Invalid));

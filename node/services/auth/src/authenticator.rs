@@ -3,7 +3,6 @@
 //!
 //! There is no shared cache of verified keys. A connection may remember its own last one, as [`Verified`].
 //!
-//! `Refused::Unknown` means that this node cannot check keys yet, and `Refused::Ended` that the credential has expired.
 //! An expiry of 0 means never. A key's *fingerprint* distinguishes it from a later key with the same ID.
 
 use std::ops::Range;
@@ -41,7 +40,6 @@ pub trait Keys: Send + Sync + 'static {
         false
     }
 
-    /// Returns whether a session has been signed out.
     fn is_signed_out(&self, _session: TokenId) -> bool {
         false
     }
@@ -106,8 +104,8 @@ impl Authenticator {
         self.require_partner(|| self.identify_certified(key_id))
     }
 
-    /// Authenticates a partner by its `authorization` header. Fails with `Refused::Unknown` until this node's map is up
-    /// to date, because with a stale map it would reject new events and queue passes as invalid.
+    /// Authenticates a partner by its `authorization` header. Fails with `Refused::NotReady` until this node's map is
+    /// up to date, because with a stale map it would reject new events and queue passes as invalid.
     pub fn partner(&self, authorization: Option<&str>) -> Result<Caller, Refused> {
         self.require_partner(|| self.identify(authorization))
     }
@@ -137,7 +135,7 @@ impl Authenticator {
 
     fn require_partner(&self, identify: impl FnOnce() -> Result<Identity, Refused>) -> Result<Caller, Refused> {
         if !self.keys.are_known() {
-            return Err(Refused::Unknown);
+            return Err(Refused::NotReady);
         }
         let identity = identify()?;
         let partner = identity.partner.filter(|_| identity.role.may(Right::Sell));
@@ -187,7 +185,7 @@ impl Authenticator {
                 // A single sign-on session has no stored key. Its token carries the roles.
                 if let Some(person) = self.issuers.session(&claims) {
                     let is_ready = self.keys.are_known();
-                    return is_ready.then_some(person).ok_or(Refused::Unknown);
+                    return is_ready.then_some(person).ok_or(Refused::NotReady);
                 }
                 let record = self.record(&claims.key_id)?;
                 if !claims.is_for(record.fingerprint()) {
@@ -201,7 +199,7 @@ impl Authenticator {
                 };
                 Ok(identity)
             }
-            _ if !self.keys.are_known() => Err(Refused::Unknown),
+            _ if !self.keys.are_known() => Err(Refused::NotReady),
             other => self.issuers.read(other, text, now_ms),
         }
     }
@@ -214,21 +212,21 @@ impl Authenticator {
     /// Verifies one of the cluster's own tokens, without looking up its key.
     pub fn read_token(&self, token: &str, now_ms: u64) -> Result<AccessClaims, Refused> {
         let claims = access_token::read(&self.keys.signing_keys(), token, now_ms)?;
-        if self.keys.is_signed_out(claims.id()) { Err(Refused::Ended) } else { Ok(claims) }
+        if self.keys.is_signed_out(claims.id()) { Err(Refused::Expired) } else { Ok(claims) }
     }
 
     fn record(&self, key_id: &str) -> Result<KeyRecord, Refused> {
         match self.keys.find(key_id) {
             Some(record) => Ok(record),
             None if self.keys.are_known() => Err(Refused::Invalid),
-            None => Err(Refused::Unknown),
+            None => Err(Refused::NotReady),
         }
     }
 
     fn check_validity(&self, key_id: &str, record: KeyRecord) -> Result<Identity, Refused> {
         let now_ms = self.keys.now_ms();
         if record.until_ms != 0 && record.until_ms <= now_ms {
-            Err(Refused::Ended)
+            Err(Refused::Expired)
         } else if record.from_ms > now_ms {
             Err(Refused::NotYet)
         } else {
@@ -240,15 +238,13 @@ impl Authenticator {
     pub fn issue_token(&self, key_id: &str, ttl: Duration) -> Option<(String, u64)> {
         let record = self.keys.find(key_id)?;
         let now_ms = self.keys.now_ms();
-        let signing_keys = self.keys.signing_keys();
-        access_token::sign(&signing_keys, key_id, record.fingerprint(), ttl, now_ms, None)
+        access_token::sign(&self.signing_keys(), key_id, record.fingerprint(), ttl, now_ms, None)
     }
 
     /// Returns a user's password hash, if one is set and the account is currently valid.
     pub fn password_hash(&self, name: &str) -> Option<Arc<str>> {
         let record = self.keys.find(name)?;
-        let password = record.password.clone();
-        let password = password.filter(|hash| crate::password::is_set(hash))?;
+        let password = record.password.clone().filter(|hash| crate::password::is_set(hash))?;
         self.check_validity(name, record).ok().map(|_| password)
     }
 
@@ -274,14 +270,14 @@ impl Authenticator {
     pub async fn until_invalid(&self, caller: &Caller) -> Refused {
         let check = || {
             let is_valid = self.still_valid(caller);
-            let left = match caller.ends_ms {
+            let time_left = match caller.ends_ms {
                 0 => RECHECK_EVERY,
                 ends_ms => Duration::from_millis(ends_ms.saturating_sub(self.keys.now_ms())),
             };
-            if left.is_zero() {
-                return Err(Refused::Ended);
+            if time_left.is_zero() {
+                return Err(Refused::Expired);
             }
-            is_valid.then_some(left).ok_or(Refused::Invalid)
+            is_valid.then_some(time_left).ok_or(Refused::Invalid)
         };
         self.until_refused(check).await
     }
@@ -291,8 +287,8 @@ impl Authenticator {
     pub async fn until_refused<E>(&self, check: impl Fn() -> Result<Duration, E>) -> E {
         let mut versions = self.keys.versions();
         loop {
-            let left = match check() {
-                Ok(left) => left,
+            let time_left = match check() {
+                Ok(time_left) => time_left,
                 Err(refused) => return refused,
             };
             let changed = async {
@@ -303,7 +299,7 @@ impl Authenticator {
             };
             let is_running = tokio::select! {
                 changed = changed => changed,
-                () = tokio::time::sleep(left.min(RECHECK_EVERY)) => true,
+                () = tokio::time::sleep(time_left.min(RECHECK_EVERY)) => true,
             };
             if !is_running {
                 // The keys can no longer change, because the node is shutting down.
@@ -375,7 +371,7 @@ mod tests {
         table.1.send_replace(0);
         let auth = Authenticator::new(table.clone());
         let bearer = format!("Bearer {}", partner.text);
-        assert_eq!(auth.partner(Some(&bearer)), Err(Refused::Unknown));
+        assert_eq!(auth.partner(Some(&bearer)), Err(Refused::NotReady));
         table.change(|keys| {
             keys.insert(partner.key_id.clone(), record(&partner, false));
         });
@@ -463,7 +459,7 @@ mod tests {
         };
         assert_eq!(check(0, 0), Ok(()));
         assert_eq!(check(NOW_MS, NOW_MS + 1), Ok(()));
-        assert_eq!(check(0, NOW_MS), Err(Refused::Ended));
+        assert_eq!(check(0, NOW_MS), Err(Refused::Expired));
         assert_eq!(check(NOW_MS + 1, 0), Err(Refused::NotYet));
     }
 

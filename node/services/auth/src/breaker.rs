@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_log::v1::PutBrake;
@@ -95,7 +95,7 @@ impl Breaker {
     pub fn admit(&self) -> Result<Permit, Deferred> {
         let mut is_probe = false;
         if let Some(shared) = &self.0 {
-            let mut state = shared.lock();
+            let mut state = lock(&shared.state);
             if state.blocks_calls() {
                 shared.deferred.fetch_add(1, Ordering::Relaxed);
                 return Err(Deferred);
@@ -115,8 +115,7 @@ impl Breaker {
     }
 
     pub fn current_state(&self) -> BreakerState {
-        let current = self.read(|state| Some(state.current()));
-        current.unwrap_or(BreakerState::Closed)
+        self.read(|state| Some(state.current())).unwrap_or(BreakerState::Closed)
     }
 
     /// Returns the number of consecutive failures.
@@ -126,15 +125,14 @@ impl Breaker {
 
     /// Returns the calls that were deferred since the node started.
     pub fn deferred(&self) -> u64 {
-        let shared = self.0.as_ref();
-        shared.map_or(0, |shared| shared.deferred.load(Ordering::Relaxed))
+        self.0.as_ref().map_or(0, |shared| shared.deferred.load(Ordering::Relaxed))
     }
 
     /// Applies the operator's latest manual override, which holds the breaker open until its `until_ms`.
     pub fn apply_override(&self, manual: Option<&PutBrake>, now_ms: u64) {
         let Some(shared) = &self.0 else { return };
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
-        let mut state = shared.lock();
+        let mut state = lock(&shared.state);
         // The same override is applied repeatedly. Only a new one, recognised by its time (0 if there is none), resets
         // the failure count, and disables or enables the service.
         if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
@@ -146,7 +144,7 @@ impl Breaker {
     /// Holds the breaker open until an operator's next override, because the service has asked for no more calls.
     pub fn disable(&self) {
         if let Some(shared) = &self.0 {
-            shared.lock().is_disabled = true;
+            lock(&shared.state).is_disabled = true;
         }
     }
 
@@ -155,8 +153,7 @@ impl Breaker {
     }
 
     fn read<T: Default>(&self, read: impl FnOnce(&State) -> T) -> T {
-        let shared = self.0.as_ref();
-        shared.map_or_else(T::default, |shared| read(&shared.lock()))
+        self.0.as_ref().map_or_else(T::default, |shared| read(&lock(&shared.state)))
     }
 }
 
@@ -174,7 +171,7 @@ impl Permit {
         let Some(shared) = &self.breaker.0 else {
             return;
         };
-        let (breaker, mut state) = (shared.name.as_str(), shared.lock());
+        let (breaker, mut state) = (shared.name.as_str(), lock(&shared.state));
         let before = state.failures();
         if has_answered {
             state.failures = 0;
@@ -183,12 +180,8 @@ impl Permit {
             state.failed_at = Some(Instant::now());
         }
         match (before >= FAILURES_MAX, state.failures >= FAILURES_MAX) {
-            (false, true) => {
-                tracing::warn!(breaker, "a breaker opens because its service is failing")
-            }
-            (true, false) => {
-                tracing::info!(breaker, "a breaker closes because its service has recovered")
-            }
+            (false, true) => tracing::warn!(breaker, "a breaker opens because its service is failing"),
+            (true, false) => tracing::info!(breaker, "a breaker closes because its service has recovered"),
             _ => {}
         }
     }
@@ -198,14 +191,8 @@ impl Drop for Permit {
     fn drop(&mut self) {
         // However a probe ends, even by cancellation, the next one must be able to start.
         if let Some(shared) = self.breaker.0.as_ref().filter(|_| self.is_probe) {
-            shared.lock().is_probing = false;
+            lock(&shared.state).is_probing = false;
         }
-    }
-}
-
-impl Shared {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
     }
 }
 
@@ -256,8 +243,7 @@ impl Breakers {
     }
 
     pub fn all(&self) -> BTreeMap<String, (Kind, Breaker)> {
-        let all = lock(&self.0);
-        all.clone()
+        lock(&self.0).clone()
     }
 }
 

@@ -36,8 +36,7 @@ impl Captchas {
     pub fn open(configs: &[CaptchaConfig], breakers: &Breakers) -> anyhow::Result<Captchas> {
         let captchas = configs.iter().enumerate().map(|(at, config)| {
             // Each key needs its own circuit breaker, so further keys at one service get a numbered name.
-            let before = configs[..at].iter();
-            let name = match before.filter(|it| it.service == config.service).count() {
+            let name = match configs[..at].iter().filter(|it| it.service == config.service).count() {
                 0 => config.service.name().to_owned(),
                 others => format!("{}-{}", config.service.name(), others + 1),
             };
@@ -111,8 +110,7 @@ impl Captcha {
             permit.record_outcome(!matches!(finding, Finding::Down(_)));
             match &finding {
                 Finding::Passed => {
-                    let mut passed = lock(&self.passed);
-                    passed.touch(digest, Instant::now);
+                    lock(&self.passed).touch(digest, Instant::now);
                 }
                 Finding::Refused(_) => {}
                 Finding::Down(reason) => {
@@ -126,8 +124,7 @@ impl Captcha {
     }
 
     fn has_passed(&self, digest: &[u8; 16]) -> bool {
-        let passed = lock(&self.passed);
-        passed.get(digest).is_some_and(|at| at.elapsed() < PASSED_TTL)
+        lock(&self.passed).get(digest).is_some_and(|at| at.elapsed() < PASSED_TTL)
     }
 }
 

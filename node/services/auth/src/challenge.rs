@@ -8,11 +8,11 @@ use crate::bugs::{Bug, planted};
 
 /// A stateless challenge, which must be the same on every node.
 pub trait Challenge: Send + Sync + 'static {
-    /// Returns the challenge for a visitor. `secret` is shared by the cluster.
-    fn ask(&self, secret: &[u8; 32], event: SaleId, visitor: VisitorId, now_ms: u64) -> String;
+    /// `secret` is shared by the cluster.
+    fn issue(&self, secret: &[u8; 32], event: SaleId, visitor: VisitorId, now_ms: u64) -> String;
 
     /// Returns whether an answer solves a recently issued challenge.
-    fn is_met(&self, solution: &Solution<'_>) -> bool;
+    fn is_solved(&self, solution: &Solution<'_>) -> bool;
 }
 
 /// A visitor's answer, with the parameters of its challenge.
@@ -60,11 +60,11 @@ impl ProofOfWork {
 }
 
 impl Challenge for ProofOfWork {
-    fn ask(&self, secret: &[u8; 32], event: SaleId, visitor: VisitorId, now_ms: u64) -> String {
+    fn issue(&self, secret: &[u8; 32], event: SaleId, visitor: VisitorId, now_ms: u64) -> String {
         ProofOfWork::challenge(secret, event, visitor, now_ms / SLOT_MS)
     }
 
-    fn is_met(&self, solution: &Solution<'_>) -> bool {
+    fn is_solved(&self, solution: &Solution<'_>) -> bool {
         let Solution { secret, event, visitor, hardness, answer, now_ms } = *solution;
         let slot = now_ms / SLOT_MS;
         // A deliberate bug for mutation tests.
@@ -86,21 +86,21 @@ mod tests {
     #[test]
     fn solution_is_valid_only_for_its_visitor_event_and_time() {
         let (secret, event, visitor) = ([7; 32], SaleId(1), VisitorId(9));
-        let challenge = ProofOfWork.ask(&secret, event, visitor, SLOT_MS);
+        let challenge = ProofOfWork.issue(&secret, event, visitor, SLOT_MS);
         let answer = (0_u32..)
             .map(u32::to_be_bytes)
             .find(|answer| ProofOfWork::zero_bits(&challenge, visitor, answer) >= 10)
             .unwrap();
         let solution = Solution { secret: &secret, event, visitor, hardness: 10, answer: &answer, now_ms: SLOT_MS };
-        assert!(ProofOfWork.is_met(&solution));
+        assert!(ProofOfWork.is_solved(&solution));
         let next = Solution { now_ms: 3 * SLOT_MS - 1, ..solution };
-        assert!(ProofOfWork.is_met(&next));
+        assert!(ProofOfWork.is_solved(&next));
         let mut wrong = [solution; 5];
         wrong[0].now_ms = 3 * SLOT_MS;
         wrong[1].visitor = VisitorId(10);
         wrong[2].event = SaleId(2);
         wrong[3].hardness = 40;
         wrong[4].answer = b"";
-        assert!(wrong.iter().all(|wrong| !ProofOfWork.is_met(wrong)));
+        assert!(wrong.iter().all(|wrong| !ProofOfWork.is_solved(wrong)));
     }
 }

@@ -1,7 +1,5 @@
 //! Decides who may join a waiting room. By default anyone may. If the operator trusts a partner's key for this purpose,
 //! visitors need an *enqueue token*, a JWT signed with that key. Every join is checked before it is logged.
-//!
-//! A `PassFault` is the reason why a token was refused.
 
 use onsale_core::ids::{PartnerId, SaleId, VisitorId};
 use onsale_core::rejection::PassFault;
@@ -32,7 +30,6 @@ impl JoinPolicy {
         JoinPolicy { event, key: keys.key_for(Purpose::Enqueue, event, partner), latest_ms: keys.latest_ms() }
     }
 
-    /// Returns whether a token is required.
     pub fn requires_token(&self) -> bool {
         self.key.is_some()
     }

@@ -105,8 +105,7 @@ pub struct OrganiserScope(Option<u64>);
 
 impl OrganiserScope {
     fn to(organiser: &str) -> OrganiserScope {
-        let digest = Sha256::digest(organiser.as_bytes());
-        let first = digest.first_chunk().copied().unwrap_or_default();
+        let first = Sha256::digest(organiser).first_chunk().copied().unwrap_or_default();
         OrganiserScope(Some(u64::from_be_bytes(first)))
     }
 
@@ -147,7 +146,7 @@ pub enum Refused {
     #[error("{}", onsale_units::message!("api.key"))]
     Invalid,
     #[error("the API key or token has expired. Request a new one")]
-    Ended,
+    Expired,
     #[error("the API key or token is not valid yet. Check its start time and the system clocks")]
     NotYet,
     #[error("the token was issued for another service: its audience does not match")]
@@ -172,7 +171,7 @@ pub enum Refused {
     #[error(
         "this node cannot check API keys, because it has not joined its cluster yet or was removed from it: use another node"
     )]
-    Unknown,
+    NotReady,
 }
 
 impl From<Refused> for Message {

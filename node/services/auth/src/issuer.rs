@@ -101,14 +101,12 @@ impl Issuers {
 
     /// Returns the issuers through which people sign in to the console.
     pub fn clients(&self) -> impl Iterator<Item = &IssuerConfig> {
-        let configs = self.0.values().map(|issuer| &issuer.config);
-        configs.filter(|config| !config.client_id.is_empty())
+        self.0.values().map(|issuer| &issuer.config).filter(|config| !config.client_id.is_empty())
     }
 
     /// Verifies a bearer token from the named issuer, which must have a JWKS URL (`config.keys`).
     pub(crate) fn read(&self, issuer: &str, token: &str, now_ms: u64) -> Result<Identity, Refused> {
-        let issuer = self.0.get(issuer).filter(|it| !it.config.keys.is_empty());
-        issuer.ok_or(Refused::OtherIssuer)?.read(token, now_ms)
+        self.0.get(issuer).filter(|it| !it.config.keys.is_empty()).ok_or(Refused::OtherIssuer)?.read(token, now_ms)
     }
 
     /// Spawns tasks that refresh each issuer's keys. `fetch` is a blocking HTTP GET.
@@ -324,7 +322,7 @@ mod tests {
         let exp = format!("{}", NOW_S + 60);
         for (claims, error) in [
             (good.replace("\"onsale\"", "\"shop\""), Refused::OtherAudience),
-            (good.replace(&exp, &format!("{}", NOW_S - 60)), Refused::Ended),
+            (good.replace(&exp, &format!("{}", NOW_S - 60)), Refused::Expired),
             (claims(&format!(r#", "nbf": {}"#, NOW_S + 60)), Refused::NotYet),
             (good.replace("\"exp\"", "\"end\""), Refused::Invalid),
             (good.replace("\"aud\"", "\"for\""), Refused::Invalid),

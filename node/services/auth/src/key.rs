@@ -8,7 +8,6 @@ const PREFIX: &str = "onsale_";
 const KEY_ID_LEN: usize = 8;
 const SECRET_LEN: usize = 32;
 
-/// A parsed API key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct KeyText<'a> {
     pub key_id: &'a str,
@@ -35,7 +34,6 @@ pub fn parse(text: &str) -> Option<KeyText<'_>> {
     (is_id(key_id) && is_hex(secret, SECRET_LEN)).then_some(KeyText { key_id, secret })
 }
 
-/// Returns whether a text has the form of a key's ID.
 pub fn is_id(text: &str) -> bool {
     is_hex(text, KEY_ID_LEN)
 }

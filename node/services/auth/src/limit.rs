@@ -9,7 +9,7 @@ use std::time::Duration;
 use governor::clock::Clock;
 use governor::middleware::NoOpMiddleware;
 use governor::state::keyed::HashMapStateStore;
-use governor::{NotUntil, Quota, RateLimiter};
+use governor::{Quota, RateLimiter};
 use tokio::time::Instant;
 
 /// Tokio's monotonic clock, which follows simulated time in tests.
@@ -31,7 +31,7 @@ type Limiter<K> = RateLimiter<K, HashMapStateStore<K>, TokioClock, NoOpMiddlewar
 /// After this number of checks, callers whose allowance is fully restored are evicted.
 const EVICT_EVERY: u32 = 1 << 14;
 
-/// A rate limit for each key, which allows a burst of one period's calls.
+/// A rate limit for each key, which allows a burst of one period's calls. A rate of 0 means no limit.
 pub struct RateLimit<K: Clone + Hash + Eq> {
     limited: Option<Limited<K>>,
 }
@@ -50,17 +50,14 @@ pub struct OverLimit {
 }
 
 impl<K: Clone + Hash + Eq> RateLimit<K> {
-    /// 0 is no limit.
     pub fn per_second(calls: u32) -> RateLimit<K> {
         RateLimit::new(calls, Quota::per_second)
     }
 
-    /// 0 is no limit.
     pub fn per_minute(calls: u32) -> RateLimit<K> {
         RateLimit::new(calls, Quota::per_minute)
     }
 
-    /// 0 is no limit.
     pub fn per_hour(calls: u32) -> RateLimit<K> {
         RateLimit::new(calls, Quota::per_hour)
     }
@@ -97,15 +94,13 @@ impl<K: Clone + Hash + Eq> RateLimit<K> {
         }
         match limiter.check_key_n(&caller, calls.min(*burst)) {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(not_until)) => Err(OverLimit { retry_after: wait(&not_until, clock) }),
+            Ok(Err(not_until)) => {
+                Err(OverLimit { retry_after: not_until.wait_time_from(clock.now()).max(Duration::from_millis(1)) })
+            }
             // Excluded by `min` above.
             Err(_) => Err(OverLimit { retry_after: Duration::from_secs(1) }),
         }
     }
-}
-
-fn wait(not_until: &NotUntil<Duration>, clock: &TokioClock) -> Duration {
-    not_until.wait_time_from(clock.now()).max(Duration::from_millis(1))
 }
 
 #[cfg(test)]

@@ -19,7 +19,6 @@ pub const PASS_LEN_MAX: usize = 1024;
 /// A new key signs only after this delay, so that every node knows it before its first pass is presented.
 const PROPAGATION_MS: u64 = 5_000;
 
-/// The contents of a pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claims {
     pub event: SaleId,
@@ -88,7 +87,6 @@ pub enum Purpose {
     Enqueue,
 }
 
-/// An empty set of keys.
 pub struct NoPassKeys;
 
 impl PassKeys for NoPassKeys {
@@ -135,7 +133,6 @@ const TYPE: &str = "JWT";
 pub fn sign(keys: &[PassKey], claims: &Claims, now_ms: u64) -> Option<String> {
     let is_ready = |key: &&PassKey| key.made_at_ms.saturating_add(PROPAGATION_MS) <= now_ms;
     let key = keys.iter().rev().find(is_ready).or(keys.first())?;
-    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
     let body = Body {
         evt: claims.event.0,
         sub: format!("{:032x}", claims.visitor.0),
@@ -146,10 +143,19 @@ pub fn sign(keys: &[PassKey], claims: &Claims, now_ms: u64) -> Option<String> {
         exp: claims.ends_ms.div_ceil(1000),
         jti: format!("{:x}-{:x}", claims.event.0, claims.number),
     };
-    let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&header).ok()?);
+    encode_jwt(&key.key_id, TYPE, &body, |text| signatures::sign(&key.secret, text))
+}
+
+pub(crate) fn encode_jwt(
+    kid: &str,
+    typ: &str,
+    body: &impl Serialize,
+    sign: impl Fn(&str) -> Signature,
+) -> Option<String> {
+    let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&Header { alg: ALGORITHM, kid, typ }).ok()?);
     text.push('.');
-    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(&body).ok()?, &mut text);
-    let signature = signatures::sign(&key.secret, &text);
+    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(body).ok()?, &mut text);
+    let signature = sign(&text);
     text.push('.');
     URL_SAFE_NO_PAD.encode_string(signature.to_bytes(), &mut text);
     Some(text)
@@ -182,15 +188,12 @@ pub fn check(
 fn verify(keys: &[PassKey], pass: &[u8]) -> Result<Body, PassFault> {
     let parts = Parts::parse(pass).ok_or(PassFault::Unreadable)?;
     // A header with other fields may belong to a partner's token, so it counts as an unknown key.
-    let header = serde_json::from_slice(&parts.header);
-    let Header { alg, kid, typ } = header.map_err(|_| PassFault::UnknownKey)?;
+    let Header { alg, kid, typ } = serde_json::from_slice(&parts.header).map_err(|_| PassFault::UnknownKey)?;
     if alg != ALGORITHM || typ != TYPE {
         return Err(PassFault::UnknownKey);
     }
-    let key = keys.iter().find(|key| key.key_id == kid);
-    let key = key.ok_or(PassFault::UnknownKey)?;
-    let body = parts.body_signed_by(&key.public);
-    let body = body.ok_or(PassFault::BadSignature)?;
+    let key = keys.iter().find(|key| key.key_id == kid).ok_or(PassFault::UnknownKey)?;
+    let body = parts.body_signed_by(&key.public).ok_or(PassFault::BadSignature)?;
     serde_json::from_slice(&body).map_err(|_| PassFault::ClaimMissing)
 }
 

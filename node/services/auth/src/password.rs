@@ -10,7 +10,6 @@ use tokio::sync::Semaphore;
 use crate::limit::{OverLimit, RateLimit};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher as _, PasswordVerifier as _, Version};
 
-/// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;
 
 const RUNNING_MAX: usize = 1;
@@ -39,9 +38,8 @@ fn argon2() -> Argon2<'static> {
 
 /// Returns a PHC string, which includes the salt and parameters.
 fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
-    let failed = |error: argon2::password_hash::Error| anyhow::anyhow!("the password cannot be hashed: {error}");
-    let hash = argon2().hash_password_with_salt(password.as_bytes(), &salt).map_err(failed)?;
-    Ok(hash.to_string())
+    let hash = argon2().hash_password_with_salt(password.as_bytes(), &salt);
+    Ok(hash.map_err(|error| anyhow::anyhow!("the password cannot be hashed: {error}"))?.to_string())
 }
 
 fn matches(password: &str, hash: &str) -> bool {
@@ -53,7 +51,6 @@ fn matches(password: &str, hash: &str) -> bool {
 pub enum Throttled {
     /// This name was tried too often.
     TooOften(OverLimit),
-    /// The queue is full.
     Busy,
 }
 
@@ -79,13 +76,11 @@ impl Passwords {
     /// Returns whether a password matches `hash`, which is `None` for an unknown user.
     pub async fn verify(&self, name: &str, password: String, hash: Option<Arc<str>>) -> Result<bool, Throttled> {
         let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
-        let attempt = self.by_name.check(Sha256::digest(name).into(), 1);
-        attempt.map_err(Throttled::TooOften)?;
+        self.by_name.check(Sha256::digest(name).into(), 1).map_err(Throttled::TooOften)?;
         let check = move || matches(&password, hash.as_deref().unwrap_or(DUMMY_HASH)) && hash.is_some();
         self.run(slot, check).await
     }
 
-    /// Hashes a new password.
     pub async fn hash(&self, password: String, salt: [u8; 16]) -> Result<anyhow::Result<String>, Throttled> {
         let slot = QueueSlot::take(&self.waiting).ok_or(Throttled::Busy)?;
         self.run(slot, move || hash(&password, salt)).await
@@ -112,8 +107,7 @@ struct QueueSlot<'a>(&'a AtomicUsize);
 impl<'a> QueueSlot<'a> {
     fn take(waiting: &'a AtomicUsize) -> Option<QueueSlot<'a>> {
         let one_more = |waiting| (waiting < WAITING_MAX).then_some(waiting + 1);
-        let taken = waiting.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more);
-        taken.ok().map(|_| QueueSlot(waiting))
+        waiting.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok().map(|_| QueueSlot(waiting))
     }
 }
 

@@ -1,8 +1,7 @@
 //! Bot detection for waiting rooms: the [`RiskScorer`] trait, and [`Rules`], its default implementation. A verdict
 //! never rejects a visitor. It only demands a challenge, or moves them to a slower priority class.
 //!
-//! *Hardness* is the difficulty of a proof of work, in bits. `planted(...)` enables a deliberate bug for mutation
-//! tests.
+//! *Hardness* is the difficulty of a proof of work, in bits. `planted` enables a deliberate bug in tests.
 
 mod abandonment;
 mod generations;
@@ -16,7 +15,6 @@ pub use self::generations::GenerationalCache;
 use self::join_rate::JoinRate;
 use crate::bugs::{Bug, planted};
 
-/// A request to join a waiting room.
 #[derive(Clone, Copy, Debug)]
 pub struct JoinAttempt {
     pub event: SaleId,
@@ -28,7 +26,6 @@ pub struct JoinAttempt {
     pub now: Instant,
 }
 
-/// The outcome of a hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HoldEnded {
     pub partner: PartnerId,
@@ -47,31 +44,35 @@ pub enum HoldOutcome {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The visitor joins without a challenge.
-    Welcome,
-    /// The visitor must first solve a challenge of this hardness.
-    Prove { hardness: u8 },
+    Allow,
+    /// The visitor must solve a challenge before joining.
+    Challenge {
+        hardness: u8,
+    },
     /// The visitor must solve a challenge, and then joins the slow class.
-    Slow { hardness: u8 },
+    Demote {
+        hardness: u8,
+    },
 }
 
 impl Verdict {
     /// Combines two verdicts, taking the stricter kind and the higher hardness.
     fn and(self, other: Verdict) -> Verdict {
-        use Verdict::{Prove, Slow, Welcome};
+        use Verdict::{Allow, Challenge, Demote};
         match (self, other) {
-            (Welcome, verdict) | (verdict, Welcome) => verdict,
-            (Prove { hardness: a }, Prove { hardness: b }) => Prove { hardness: a.max(b) },
-            (Prove { hardness: a } | Slow { hardness: a }, Prove { hardness: b } | Slow { hardness: b }) => {
-                Slow { hardness: a.max(b) }
-            }
+            (Allow, verdict) | (verdict, Allow) => verdict,
+            (Challenge { hardness: a }, Challenge { hardness: b }) => Challenge { hardness: a.max(b) },
+            (
+                Challenge { hardness: a } | Demote { hardness: a },
+                Challenge { hardness: b } | Demote { hardness: b },
+            ) => Demote { hardness: a.max(b) },
         }
     }
 }
 
 /// Scores each join once, before it is logged. An implementation may keep a bounded amount of state.
 pub trait RiskScorer: Send + Sync + 'static {
-    fn judge(&self, arrival: &JoinAttempt) -> Verdict;
+    fn judge(&self, attempt: &JoinAttempt) -> Verdict;
 
     /// Called soon after a hold ends in a sale with a local replica. A lagging node skips some holds, and a node that
     /// replays its log reports some twice.
@@ -93,7 +94,6 @@ pub struct RiskLimits {
 }
 
 impl RiskLimits {
-    /// Returns whether the rule on abandoned holds is enabled.
     pub fn tracks_abandoned_holds(&self) -> bool {
         self.abandoned_least > 0 && self.abandoned_per_100 > 0
     }
@@ -126,12 +126,12 @@ impl Rules {
 }
 
 impl RiskScorer for Rules {
-    fn judge(&self, arrival: &JoinAttempt) -> Verdict {
-        let JoinAttempt { event, now, .. } = *arrival;
-        let by_address = self.addresses.score(event, arrival.address, now);
-        let device = arrival.device.filter(|_| !planted(Bug::DevicesUncounted));
+    fn judge(&self, attempt: &JoinAttempt) -> Verdict {
+        let JoinAttempt { event, now, .. } = *attempt;
+        let by_address = self.addresses.score(event, attempt.address, now);
+        let device = attempt.device.filter(|_| !planted(Bug::DevicesUncounted));
         let by_device = self.devices.score(event, device, now);
-        let by_holds = self.holds.score(arrival.partner, arrival.visitor);
+        let by_holds = self.holds.score(attempt.partner, attempt.visitor);
         by_address.and(by_device).and(by_holds)
     }
 

@@ -212,8 +212,8 @@ impl Role {
         self == Role::Operator || (self.may(Right::ManageKeys) && other.rights().iter().all(|right| self.may(*right)))
     }
 
-    /// Returns whether this role may revoke keys of another. Organisers dismiss their staff, not their auditors.
-    pub(crate) fn may_dismiss(self, other: Role) -> bool {
+    /// Returns whether this role may revoke keys of another. Organisers may revoke their staff's, not their auditors'.
+    pub(crate) fn may_revoke(self, other: Role) -> bool {
         self == Role::Operator || (self.may(Right::ManageKeys) && other.needs_organiser())
     }
 

@@ -21,8 +21,7 @@ pub fn random<const N: usize>() -> anyhow::Result<[u8; N]> {
 /// Reads a file that holds a key of 256 bits in hexadecimal.
 pub fn read_key(path: &Path) -> anyhow::Result<[u8; 32]> {
     let digits = onsale_units::file::read_to_string(path, onsale_units::file::SETTINGS_BYTES_MAX)?;
-    let key = hex::FromHex::from_hex(digits.trim_ascii()).ok();
-    key.context("the file must contain 64 hexadecimal digits")
+    hex::FromHex::from_hex(digits.trim_ascii()).ok().context("the file must contain 64 hexadecimal digits")
 }
 
 /// Encrypts with a key derived from a salt and from `key`, which must be random. Decrypting needs the same `context`.

@@ -22,7 +22,6 @@ pub struct Permit {
     _holder: Arc<Holder>,
 }
 
-/// The limit that was reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Exhausted {
     #[error("this node has reached its limit")]

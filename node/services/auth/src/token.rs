@@ -49,8 +49,7 @@ impl TryFrom<f64> for Timestamp {
             return Err("is not a valid timestamp");
         }
         // The cast saturates.
-        let ms = (seconds * 1000.0) as u64;
-        Ok(Timestamp { ms })
+        Ok(Timestamp { ms: (seconds * 1000.0) as u64 })
     }
 }
 
@@ -101,8 +100,7 @@ pub(crate) fn read<M: DeserializeOwned>(
 
 fn verify<T: DeserializeOwned>(key: &[u8; 32], token: &[u8]) -> Result<T, PassFault> {
     let parts = Parts::parse(token).ok_or(PassFault::Unreadable)?;
-    let header = serde_json::from_slice(&parts.header);
-    let Header { alg, crit } = header.map_err(|_| PassFault::Unreadable)?;
+    let Header { alg, crit } = serde_json::from_slice(&parts.header).map_err(|_| PassFault::Unreadable)?;
     if !ALGORITHMS.contains(&alg) || crit.is_some() {
         return Err(PassFault::Unreadable);
     }

@@ -13,7 +13,7 @@ pub struct Trust<'a> {
     /// A PEM file of CA certificates. Defaults to the system trust store.
     pub ca_cert: Option<&'a Path>,
     /// A directory with the client certificate and key, as created by `onsale certs caller`.
-    pub shows: Option<&'a Path>,
+    pub client_dir: Option<&'a Path>,
 }
 
 impl Trust<'_> {
@@ -25,18 +25,19 @@ impl Trust<'_> {
                 certs.iter().map(|der| Certificate::from_der(der).to_owned()).collect()
             }
         };
-        let client = self.shows.map(|dir| {
-            let key = read(&dir.join(CALLER_KEY))?;
+        let client = self.client_dir.map(|dir| {
+            let (key_file, certificate_file) = (dir.join(CALLER_KEY), dir.join(CALLER_CERTIFICATE));
+            let key = read(&key_file)?;
             // The HTTP client would panic on a mismatched pair.
-            if !onsale_tls::is_pair(&read(&dir.join(CALLER_CERTIFICATE))?, &key) {
+            if !onsale_tls::is_pair(&read(&certificate_file)?, &key) {
                 bail!(
                     "{}: {CALLER_CERTIFICATE} does not match {CALLER_KEY}. Create both with \
                      `onsale certs caller KEY_ID`",
                     dir.display()
                 );
             }
-            let key = PrivateKey::from_pem(&key).with_context(|| format!("{}", dir.join(CALLER_KEY).display()))?;
-            let chain = certificates(&dir.join(CALLER_CERTIFICATE))?;
+            let key = PrivateKey::from_pem(&key).with_context(|| key_file.display().to_string())?;
+            let chain = certificates(&certificate_file)?;
             anyhow::Ok(ClientCert::new_with_certs(&chain, key))
         });
         Ok(base().root_certs(RootCerts::new_with_certs(&roots)).client_cert(client.transpose()?).build())
@@ -53,8 +54,7 @@ fn base() -> TlsConfigBuilder {
 }
 
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX)
-        .with_context(|| format!("{}", file.display()))
+    onsale_units::file::read(file, onsale_units::file::SETTINGS_BYTES_MAX).with_context(|| file.display().to_string())
 }
 
 fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {
@@ -64,7 +64,7 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<Certificate<'static>>> {
         Ok(_) => None,
         Err(error) => Some(Err(error)),
     });
-    let certs: Vec<_> = items.collect::<Result<_, _>>().with_context(|| format!("{}", file.display()))?;
+    let certs: Vec<_> = items.collect::<Result<_, _>>().with_context(|| file.display().to_string())?;
     if certs.is_empty() {
         bail!("{}: contains no PEM certificate", file.display());
     }

@@ -1,5 +1,4 @@
-//! Turns a [`RestoreState`], the states at the restore point and at the end of the backup, into a restored cluster's first
-//! state.
+//! Turns the states at the restore point and at the end of the backup into a restored cluster's first state.
 //!
 //! `Map::rewind` and `rewind` declare which later changes are kept. This module applies them, and erases again the
 //! *envelopes* (encrypted personal data) that were erased later. Revisions and feed positions that clients have already
@@ -10,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, Result, anyhow};
 use onsale_actors::codec::snapshot;
 use onsale_api::gap::{Line, Recorded};
 use onsale_api::requests::Acknowledged;
@@ -41,11 +40,10 @@ const REVISION_JUMP: u64 = 1_000_000_000;
 /// Holds that became orders later last this long after the restore.
 const PAID_HOLD_MS: u64 = 86_400_000;
 
-/// A report on the changes that were carried over.
 #[derive(Debug, Default)]
 pub struct CarriedOver {
     /// The number of orders in each event, including cancelled ones.
-    pub orders: BTreeMap<u64, usize>,
+    pub orders: BTreeMap<SaleId, usize>,
     /// The number of personal data entries that were erased again.
     pub erased: usize,
     /// The number of personal data entries that remain.
@@ -59,33 +57,33 @@ pub struct CarriedOver {
     /// Messages for the operator.
     pub notes: Vec<String>,
     /// Those of the notes that ask for a decision, each with its event.
-    pub decisions: Vec<(u64, String)>,
+    pub decisions: Vec<(SaleId, String)>,
     /// The number of later orders that the restore has brought back or changed.
     pub reinstated: usize,
     /// The operator's tasks in another cluster that gets only the gap file, as after a forced takeover.
     pub manual_steps: Vec<String>,
     /// The last states of the organisers whose bank books are still undone, by actor.
-    pub later_books: BTreeMap<u64, Arc<Organiser>>,
+    pub later_books: BTreeMap<SaleId, Arc<Organiser>>,
 }
 
-/// Rewrites the map, groups and audit log at the restore point (`cut`), so that a cluster can start from them.
-pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
+/// Rewrites the map, groups and audit log at the restore point, so that a cluster can start from them.
+pub fn prepare(restore: &mut RestoreState) -> Result<CarriedOver> {
     let mut report = CarriedOver::default();
-    let homes = homes(&cut.map, &cut.groups);
-    let mut rewound = report.rewind_map(cut, &homes)?;
-    let later = newest_sales(&cut.later_groups);
+    let homes = homes(&restore.map, &restore.groups);
+    let mut rewound = report.rewind_map(restore, &homes)?;
+    let later = newest_sales(&restore.later_groups);
 
     // Season tickets span several events, so find the unfinished ones before changing any event.
-    let in_flight = later_orders::seasons_in_flight(&cut.groups)?;
-    let awaited = if cut.groups == cut.later_groups {
+    let in_flight = later_orders::seasons_in_flight(&restore.groups)?;
+    let awaited = if restore.groups == restore.later_groups {
         BTreeMap::new()
     } else {
-        later_orders::awaited_seasons(&cut.later_groups)?
+        later_orders::awaited_seasons(&restore.later_groups)?
     };
     // Collects the events whose creation must have finished. That includes the `adopted` ones, which are restored with
     // their last settings.
-    let mut opened = cut.adopted.clone();
-    for (group, state) in &mut cut.groups {
+    let mut opened = restore.adopted.clone();
+    for (group, state) in &mut restore.groups {
         let log::GroupSnapshot {
             sales,
             log_level,
@@ -101,20 +99,20 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
         // The new directory has never held erased data.
         *erased_index = 0;
         for stored in sales {
-            let event = stored.sale_id;
+            let event = SaleId(stored.sale_id);
             let is_home = homes.get(&event) == Some(group);
             let mut sale = unpack(stored)?;
             // `changed` is the last state if it differs. `last` is `None` only if the event was deleted.
             let mut changed = later.get(&event).filter(|last| **last != stored).map(|last| unpack(last)).transpose()?;
             // An organiser keeps the consents of its last state, which lacks the withdrawals behind a hole.
-            for command in cut.facts.withdrawals.get(&event).into_iter().flatten() {
-                apply(changed.as_mut().unwrap_or(&mut sale), PartnerId(0), command.clone().into());
+            for command in restore.facts.withdrawals.get(&event).into_iter().flatten() {
+                apply(changed.as_mut().unwrap_or(&mut sale), OPERATOR, command.clone().into());
             }
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             // Repeat the later erasures of personal data.
             let mut erased = erased_envelopes(&sale, last);
             // Entries after a hole (a missing part of the log) cannot be replayed, so `last` lacks their erasures.
-            let after_hole = cut.facts.erased.get(&event).into_iter().flatten();
+            let after_hole = restore.facts.erased.get(&event).into_iter().flatten();
             erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
             if is_home {
@@ -125,13 +123,14 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             opened.extend((sale.phase() != Phase::Announced).then_some(event));
             let is_cancelled = |sale: &Sale| sale.after_sale_header().status == EventStatus::Cancelled;
             let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
-            let undone = rewound.events.entry(event).or_default();
+            let undone = rewound.events.entry(event.0).or_default();
             let mut state = carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             // The restore runs the resolver itself, and the next takeover's term may be lower than the last one's.
             if state.extensions != Default::default() {
-                Arc::make_mut(&mut state.extensions.protocol).takeover_term = cut.takeover_term;
+                Arc::make_mut(&mut state.extensions.protocol).takeover_term = restore.takeover_term;
             }
-            if SaleId(event).is_organiser() {
+            // An organiser has no orders, so only its extensions are rewound.
+            if event.is_organiser() {
                 if let Some(last) = &changed {
                     rewind::extensions::keep_later_vault(&mut state, last);
                     if let (Some(own), Some(later)) = (&state.extensions.organiser, &last.extensions().organiser)
@@ -148,14 +147,14 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             report.orders.extend(is_home.then_some((event, sale.counts().orders)));
             // Apply the later changes that a restore keeps, and record the later orders for reinstatement.
             if is_home && let Some(last) = &mut changed {
-                erase(last, cut.facts.erased.get(&event).cloned().unwrap_or_default());
+                erase(last, restore.facts.erased.get(&event).cloned().unwrap_or_default());
                 if sale.ticket_secret().is_none() && last.ticket_secret().is_some() {
                     report.manual_steps.push(format!(
                         "test a ticket code of event {event} with `tickets check`. If it \
                          fails, resend the tickets to all buyers of the event"
                     ));
                 }
-                let lines = gap::between(event, Some(&sale), last, &cut.facts);
+                let lines = gap::between(event, Some(&sale), last, &restore.facts);
                 let last = last.export();
                 rewind::compare_event(&mut state, &last, &stored.layout, undone);
                 rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
@@ -163,59 +162,47 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 let mut until_reinstated = UndoneChanges::default();
                 rewind::extensions::compare_reinstated(&state.extensions, &last.extensions, &mut until_reinstated);
                 let cancelled = Vec::from_iter(last.extensions.plan.sections(SectionStatus::Cancelled));
-                cut.cancelled_sections.extend((!cancelled.is_empty()).then_some((event, cancelled)));
+                restore.cancelled_sections.extend((!cancelled.is_empty()).then_some((event, cancelled)));
                 let has_orders = lines.iter().any(|it| it.request.acknowledged == Acknowledged::Confirmed);
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
-                let is_recorded = report.recordings.last().is_some_and(|it| it.event_id == event);
-                if !cut.reinstates || (!is_recorded && until_reinstated.needs_pause) {
+                let is_recorded = report.has_recording(event);
+                if !restore.reinstates || (!is_recorded && until_reinstated.needs_pause) {
                     undone.changes.extend(until_reinstated.changes);
                     undone.needs_pause |= until_reinstated.needs_pause;
                 }
-                let is_left = cut.awaits_reinstatement && has_orders && !is_recorded && !state.rules.test_mode;
-                undone.list_and_pause("orders, which `orders reinstate` can enter again", is_left);
+                let lacks_orders = restore.awaits_reinstatement && has_orders && !is_recorded && !state.rules.test_mode;
+                undone.list_and_pause("orders, which `orders reinstate` can enter again", lacks_orders);
             }
             // Report the lost changes, and stop sales that are unsafe until the operator has acted.
             if is_home {
-                let incomplete = &cut.facts.incomplete;
+                let incomplete = &restore.facts.incomplete;
                 let is_incomplete = incomplete.contains(&ROOT_GROUP) || incomplete.contains(group);
                 undone.list_and_pause("any that are missing from the backup", is_incomplete);
                 undone.list_and_pause("deletion", !later.contains_key(&event));
-                let notes = &mut report.notes;
-                if let Some(entry) = cut.map.sales.get(&event)
-                    && (undone.needs_pause || !undone.changes.is_empty())
-                {
-                    let start = u64::try_from(entry.starts_at_ms).ok().filter(|ms| *ms > 0);
-                    let start = start.map_or("no date".into(), crate::format_time);
-                    notes.push(format!("{:?}, {start}:", entry.name));
-                }
-                if !undone.changes.is_empty() {
-                    let lost = undone.changes.join(", ");
-                    notes.push(format!("event {event} loses these later changes: {lost}"));
-                }
-                let recording = report.recordings.last();
+                report.list_undone(event, &restore.map, undone);
                 let had_moved = changed
                     .as_ref()
                     .is_some_and(|last| last.extensions().moved.last_request != state.extensions.moved.last_request);
-                if undone.needs_pause || cut.adopted.contains(&event) {
-                    cut.stopped.insert(event);
-                    let stop = rewind::stop_sales(event, &mut state, &mut cut.map);
-                    notes.extend(stop.clone());
-                    report.decisions.extend(stop.map(|text| (event, text)));
-                } else if cut.awaits_reinstatement
-                    && recording.is_some_and(|it| it.event_id == event)
+                if undone.needs_pause || restore.adopted.contains(&event) {
+                    restore.stopped.insert(event);
+                    if let Some(text) = rewind::stop_sales(event, &mut state, &mut restore.map) {
+                        report.leave_to_operator(event, text);
+                    }
+                } else if restore.awaits_reinstatement
+                    && report.has_recording(event)
                     && changed.is_some_and(|last| last.phase() == Phase::Open)
                 {
-                    cut.stopped.insert(event);
+                    restore.stopped.insert(event);
                     rewind::pause_until_reinstated(&mut state);
                 }
-                if had_moved && cut.reinstates {
-                    notes.push(format!("kept: the move of event {event} to another hall"));
+                if had_moved && restore.reinstates {
+                    report.notes.push(format!("kept: the move of event {event} to another hall"));
                 } else if had_moved {
-                    notes.push(format!(
+                    report.notes.push(format!(
                         "event {event} had moved to another hall. Reinstate its orders to bring the move back; do not repeat it"
                     ));
                 } else if undone.changes.iter().any(|it| it == "postponement") {
-                    notes.push(format!(
+                    report.notes.push(format!(
                         "buyers of event {event} were told of a new date or venue. Repeat that change, or tell them"
                     ));
                 }
@@ -224,7 +211,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 report
                     .manual_steps
                     .push(format!("pause event {event} now, and cancel it again after `orders reinstate`"));
-                let first = if cut.reinstates { "Its refunds are kept" } else { "First run `orders reinstate`" };
+                let first = if restore.reinstates { "Its refunds are kept" } else { "First run `orders reinstate`" };
                 let text = format!(
                     "event {event} was cancelled after the restore point. {first}. Cancel it again, or resume it"
                 );
@@ -235,22 +222,22 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     }
     for (event, last) in later.iter().filter(|(event, _)| !homes.contains_key(event)) {
         report.notes.push(format!("event {event} was created later and is not restored"));
-        let lines = gap::between(*event, None, &unpack(last)?, &cut.facts);
-        report.gap.extend(lines);
+        report.gap.extend(gap::between(*event, None, &unpack(last)?, &restore.facts));
     }
 
-    reconcile(cut, &homes, &opened, &mut report.notes)?;
-    organisers::reconcile(cut, &homes)?;
+    reconcile(restore, &homes, &opened, &mut report.notes)?;
+    organisers::reconcile(restore, &homes)?;
     report.notes.extend(rewound.notes);
-    rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes);
+    rewind::rewind_audit_log(&mut restore.audit, &restore.later_audit, &mut report.notes);
     Ok(report)
 }
+
 /// Returns each sale's newest snapshot. The logs end at different times, so a moved sale may be in two groups. The copy
 /// with the higher applied index is the one after the move.
-pub(crate) fn newest_sales(groups: &Groups) -> BTreeMap<u64, &log::SaleSnapshot> {
-    let mut sales = BTreeMap::<u64, &log::SaleSnapshot>::new();
+pub(crate) fn newest_sales(groups: &Groups) -> BTreeMap<SaleId, &log::SaleSnapshot> {
+    let mut sales = BTreeMap::<SaleId, &log::SaleSnapshot>::new();
     for sale in all_sales(groups) {
-        let newest = sales.entry(sale.sale_id).or_insert(sale);
+        let newest = sales.entry(SaleId(sale.sale_id)).or_insert(sale);
         if sale.applied_index > newest.applied_index {
             *newest = sale;
         }
@@ -258,7 +245,6 @@ pub(crate) fn newest_sales(groups: &Groups) -> BTreeMap<u64, &log::SaleSnapshot>
     sales
 }
 
-/// Replaces the state in a sale's snapshot.
 fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_map::level::Level) {
     let encoded = crate::scratch::share_unchanged(snapshot::write(state, level), stored);
     let log::SaleSnapshot {
@@ -279,24 +265,44 @@ fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_
 }
 
 impl CarriedOver {
-    pub(crate) fn leave_to_operator(&mut self, event: u64, text: String) {
+    pub(crate) fn leave_to_operator(&mut self, event: SaleId, text: String) {
         self.notes.push(text.clone());
         self.decisions.push((event, text));
     }
 
+    /// Returns whether the event that is being prepared has a recording.
+    fn has_recording(&self, event: SaleId) -> bool {
+        self.recordings.last().is_some_and(|it| it.event_id == event)
+    }
+
+    /// Notes the changes that an event loses, under a heading with its name and date.
+    fn list_undone(&mut self, event: SaleId, map: &Map, undone: &UndoneChanges) {
+        if let Some(entry) = map.sales.get(&event.0)
+            && (undone.needs_pause || !undone.changes.is_empty())
+        {
+            let start = u64::try_from(entry.starts_at_ms).ok().filter(|ms| *ms > 0);
+            self.notes.push(format!("{:?}, {}:", entry.name, start.map_or("no date".into(), crate::format_time)));
+        }
+        if !undone.changes.is_empty() {
+            self.notes.push(format!("event {event} loses these later changes: {}", undone.changes.join(", ")));
+        }
+    }
+
     /// Rewinds the cluster map, reports the later changes to keys, and replaces the key that signs passes and tokens.
-    fn rewind_map(&mut self, cut: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> anyhow::Result<RewindReport> {
-        apply_after_hole(cut);
-        let (map, mut adopted) = (&mut cut.map, homes.clone());
-        adopted.retain(|event, group| {
-            map.groups.contains_key(group) && (cut.adopted.contains(event) || !map.sales.contains_key(event))
+    fn rewind_map(&mut self, restore: &mut RestoreState, homes: &BTreeMap<SaleId, GroupId>) -> Result<RewindReport> {
+        apply_after_hole(restore);
+        let map = &mut restore.map;
+        let adopted = homes.iter().filter(|&(event, group)| {
+            map.groups.contains_key(group) && (restore.adopted.contains(event) || !map.sales.contains_key(&event.0))
         });
+        let adopted = BTreeMap::from_iter(adopted.map(|(event, group)| (event.0, *group)));
         let keys = map.keys.clone();
-        let deleted = map.payment_accounts.keys().filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
+        let deleted =
+            map.payment_accounts.keys().filter(|name| !restore.later_map.payment_accounts.contains_key(*name));
         self.notes.extend(
             deleted.map(|name| format!("undone: deletion of payment account {name:?}. It takes no new payments")),
         );
-        let rewound = map.rewind(&cut.later_map, &adopted);
+        let rewound = map.rewind(&restore.later_map, &adopted);
         if Feature::PartnerFeed.is_active_at(map.log_level()) {
             map.restore_id = u64::from_le_bytes(random()?);
         }
@@ -324,13 +330,13 @@ impl CarriedOver {
     /// Lists and records what happened to an event after the restore point.
     fn add_later(
         &mut self,
-        event: u64,
+        event: SaleId,
         state: &mut SaleState,
         last: SaleState,
         lines: Vec<Line>,
         in_flight: &BTreeSet<u128>,
-        awaited: &BTreeMap<u64, BTreeSet<u128>>,
-    ) -> anyhow::Result<()> {
+        awaited: &BTreeMap<SaleId, BTreeSet<u128>>,
+    ) -> Result<()> {
         let placed_ms = Vec::from_iter(last.orders.iter().map(|it| it.placed_at_ms));
         if let Some(recording) = later_orders::record(state, last, in_flight) {
             if let Some(orders) = awaited.get(&event) {
@@ -348,11 +354,11 @@ impl CarriedOver {
 }
 
 /// Returns the group of each sale. During a move, two groups have the sale, and the one that the map names wins.
-fn homes(map: &Map, groups: &Groups) -> BTreeMap<u64, GroupId> {
+fn homes(map: &Map, groups: &Groups) -> BTreeMap<SaleId, GroupId> {
     let mut homes = BTreeMap::new();
     for (group, state) in groups {
-        for event in state.sales.iter().map(|sale| sale.sale_id) {
-            let is_named = map.actor(event).map(|entry| entry.group) == Some(*group);
+        for event in state.sales.iter().map(|sale| SaleId(sale.sale_id)) {
+            let is_named = map.actor(event.0).map(|entry| entry.group) == Some(*group);
             if is_named || !homes.contains_key(&event) {
                 homes.insert(event, *group);
             }
@@ -383,10 +389,12 @@ fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
 
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
     for numbers in Vec::from_iter(numbers).chunks(ENVELOPES_PER_COMMAND_MAX).map(Vec::from) {
-        // Partner 0 is the operator.
-        apply(sale, PartnerId(0), Service::EraseEnvelopes { numbers }.into());
+        apply(sale, OPERATOR, Service::EraseEnvelopes { numbers }.into());
     }
 }
+
+/// The partner ID under which the operator and the system send commands.
+pub(crate) const OPERATOR: PartnerId = PartnerId(0);
 
 /// Applies a command at the sale's own time, so that no hold expires.
 pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outcome {
@@ -406,7 +414,7 @@ pub(crate) fn cancel_sections(sale: &mut Sale, sections: &[u16]) -> bool {
     }
     // The list already names the passes that were cancelled with their days.
     let cancel = Service::SetSectionStatus { sections, status: SectionStatus::Cancelled, keeps_passes: true };
-    matches!(apply(sale, PartnerId(0), cancel.into()), Outcome::Done(_))
+    matches!(apply(sale, OPERATOR, cancel.into()), Outcome::Done(_))
 }
 
 /// Returns the sale's holds that are paid orders in its last state.
@@ -417,7 +425,7 @@ fn paid_later(sale: &Sale, last: &Sale) -> BTreeSet<HoldId> {
 }
 
 /// Returns the sale's state with a new revision and feed epoch, and with the ticket secret and reissues of `last`.
-fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>) -> anyhow::Result<SaleState> {
+fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>) -> Result<SaleState> {
     let mut state = sale.export();
     // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
     // their payments would be refunded as too late.
@@ -461,59 +469,58 @@ fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>
 
 /// Returns the epoch of a restored order feed. It is random, because a backup does not know how often it was restored.
 /// Its range is far above the epochs that were counted from 0, and leaves room to count on.
-fn new_feed_epoch() -> anyhow::Result<u32> {
+fn new_feed_epoch() -> Result<u32> {
     Ok((1 << 30) + u32::from_le_bytes(random()?) / 8)
 }
 
 /// Makes the map and the groups agree if the restore point falls within the creation or deletion of an event.
 fn reconcile(
-    cut: &mut RestoreState,
-    homes: &BTreeMap<u64, GroupId>,
-    opened: &BTreeSet<u64>,
+    restore: &mut RestoreState,
+    homes: &BTreeMap<SaleId, GroupId>,
+    opened: &BTreeSet<SaleId>,
     notes: &mut Vec<String>,
-) -> anyhow::Result<()> {
-    for group in cut.map.groups.keys() {
-        let has_events = cut.map.actors().any(|sale| sale.group == *group);
+) -> Result<()> {
+    for group in restore.map.groups.keys() {
+        let has_events = restore.map.actors().any(|sale| sale.group == *group);
         anyhow::ensure!(
-            cut.groups.contains_key(group) || !has_events,
+            restore.groups.contains_key(group) || !has_events,
             "the backup has no data for group {group}, which contains events"
         );
-        cut.groups.entry(*group).or_default();
+        restore.groups.entry(*group).or_default();
     }
-    cut.groups.retain(|group, _| cut.map.groups.contains_key(group));
+    restore.groups.retain(|group, _| restore.map.groups.contains_key(group));
     // An event that is in the map but in no group becomes unfinished (`Reserved`), and loses its group assignment.
-    for (event, entry) in &mut cut.map.sales {
-        if !homes.contains_key(event) {
+    for (event, entry) in &mut restore.map.sales {
+        if !homes.contains_key(&SaleId(*event)) {
             entry.state = onsale_map::SaleState::Reserved;
-            cut.map.assignments.remove(event);
+            restore.map.assignments.remove(event);
             notes.push(format!("event {event} was being created or deleted. Repeat that command"));
         }
     }
     // An event that is in a group but not in the map is added under a placeholder name.
     for (event, group) in homes {
-        if cut.map.sales.contains_key(event) || SaleId(*event).is_organiser() {
+        if restore.map.sales.contains_key(&event.0) || event.is_organiser() {
             continue;
         }
-        let result = cut.map.apply(&Change::ReserveSale(log::ReserveSale {
-            sale_id: *event,
+        let result = restore.map.apply(&Change::ReserveSale(log::ReserveSale {
+            sale_id: event.0,
             group_id: *group,
             name: format!("event {event}"),
             ..Default::default()
         }));
         result.with_context(|| format!("cannot add event {event} to the cluster map"))?;
         if opened.contains(event) {
-            cut.map.unpublish(*event);
+            restore.map.unpublish(event.0);
             notes.push(format!(
-                "event {event} has lost its name, organiser and listing, and is a draft. Set them with \
-                 `events change`"
+                "event {event} has lost its name, organiser and listing, and is a draft. Set them with `events change`"
             ));
         }
     }
-    for (event, entry) in &mut cut.map.sales {
+    for (event, entry) in &mut restore.map.sales {
         // Only an event whose creation was finished can have gone on sale.
-        if entry.state == onsale_map::SaleState::Reserved && opened.contains(event) {
+        if entry.state == onsale_map::SaleState::Reserved && opened.contains(&SaleId(*event)) {
             entry.state = onsale_map::SaleState::Opened;
-        } else if entry.state == onsale_map::SaleState::Reserved && homes.contains_key(event) {
+        } else if entry.state == onsale_map::SaleState::Reserved && homes.contains_key(&SaleId(*event)) {
             notes.push(format!("event {event} was being created. Repeat that request with the same idempotency key"));
         }
     }
@@ -522,10 +529,10 @@ fn reconcile(
 
 /// Updates the last map with the revoked keys, unpublished events and reduced feature flags that follow a hole in the
 /// log.
-fn apply_after_hole(cut: &mut RestoreState) {
-    let (map, facts) = (&mut cut.later_map, &cut.facts);
+fn apply_after_hole(restore: &mut RestoreState) {
+    let (map, facts) = (&mut restore.later_map, &restore.facts);
     map.keys.retain(|id, _| !facts.revoked.contains(id));
-    facts.drafts.iter().for_each(|event| map.unpublish(*event));
+    facts.drafts.iter().for_each(|event| map.unpublish(event.0));
     // The map calls a flag a release. `buckets` is its share of buyers, and `returned` the reason for its rollback.
     for put in &facts.flags {
         if put.is_removed {

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use bytes::Bytes;
 use onsale_map::{NodeId, Term};
 
@@ -36,9 +36,8 @@ pub struct Takeover {
 
 impl Claim {
     /// Claims an unclaimed store, or checks that it belongs to this cluster and its last forced takeover.
-    pub fn acquire(store: &Store, incarnations: &BTreeSet<(NodeId, u64)>, takeover: Takeover) -> anyhow::Result<Claim> {
-        let format = |(node, incarnation): &(NodeId, u64)| format!("{node}-{incarnation:016x}");
-        let names: Vec<String> = incarnations.iter().map(format).collect();
+    pub fn acquire(store: &Store, incarnations: &BTreeSet<(NodeId, u64)>, takeover: Takeover) -> Result<Claim> {
+        let names = Vec::from_iter(incarnations.iter().map(|(node, incarnation)| format!("{node}-{incarnation:016x}")));
         if store.get(CLUSTER)?.is_none() {
             // Another node may have claimed the store in the meantime.
             ensure!(
@@ -67,12 +66,12 @@ impl Claim {
     }
 
     /// Reads a store's claim, which may be that of another cluster.
-    pub(crate) fn read(store: &Store) -> anyhow::Result<Option<Claim>> {
+    pub(crate) fn read(store: &Store) -> Result<Option<Claim>> {
         Ok(store.get(CLUSTER)?.map(Claim))
     }
 
     /// Updates the term of a store that has no data yet. Standbys claim their store long before they write to it.
-    fn renew(store: &Store, takeover: Takeover) -> anyhow::Result<Claim> {
+    fn renew(store: &Store, takeover: Takeover) -> Result<Claim> {
         // Check for data before reading the claim. If another node renews the claim and starts writing in between, this
         // sees its new term, instead of mistaking its data for the old backup.
         let (is_used, stored) = (has_data(store)?, Claim(store.read(CLUSTER)?));
@@ -97,8 +96,7 @@ impl Claim {
         Ok(Claim(renewed))
     }
 
-    /// Rewrites the claim if the store has lost it.
-    pub(crate) fn rewrite_if_missing(&self, store: &Store) -> anyhow::Result<()> {
+    pub(crate) fn rewrite_if_missing(&self, store: &Store) -> Result<()> {
         store.put_if_absent(CLUSTER, self.0.clone())
     }
 
@@ -113,9 +111,8 @@ impl Claim {
     }
 
     /// Reads the claim from the store again. Returns `None` if the store was emptied, unmounted or replaced.
-    pub fn reload(&self, store: &Store) -> anyhow::Result<Option<Claim>> {
-        let stored = store.get(CLUSTER)?.map(Claim);
-        Ok(stored.filter(|stored| stored.incarnations().eq(self.incarnations())))
+    pub fn reload(&self, store: &Store) -> Result<Option<Claim>> {
+        Ok(Claim::read(store)?.filter(|stored| stored.incarnations().eq(self.incarnations())))
     }
 
     fn number(&self, label: &str) -> u64 {
@@ -131,7 +128,7 @@ impl Claim {
 }
 
 /// Returns the data directories that the backed-up cluster has ever had, each as its node and its incarnation ID.
-pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
+pub fn incarnations(store: &Store) -> Result<BTreeSet<(NodeId, u64)>> {
     let first = store.get(CLUSTER)?.unwrap_or_default();
     let first = String::from_utf8_lossy(&first);
     let later = store.list(NODES)?;
@@ -145,14 +142,14 @@ pub fn incarnations(store: &Store) -> anyhow::Result<BTreeSet<(NodeId, u64)>> {
 }
 
 /// Returns whether a claimed store can continue with this cluster's logs. It writes nothing.
-pub fn is_own(store: &Store, own: &BTreeSet<(NodeId, u64)>, term: Term) -> anyhow::Result<bool> {
+pub fn is_own(store: &Store, own: &BTreeSet<(NodeId, u64)>, term: Term) -> Result<bool> {
     Ok(!incarnations(store)?.is_disjoint(own)
         && (Claim(store.read(CLUSTER)?).term() == term || !has_data(store)?)
         && store.get(crate::layout::DIVERGED)?.is_none())
 }
 
 /// Returns whether a store has objects of any group.
-pub(crate) fn has_data(store: &Store) -> anyhow::Result<bool> {
+pub(crate) fn has_data(store: &Store) -> Result<bool> {
     for dir in store.dirs()? {
         if group_of(&dir).is_some() && !store.list(&dir)?.is_empty() {
             return Ok(true);

@@ -33,12 +33,11 @@ pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
         // A chunk extends the run if no entry is missing in between, both chunks are small, the run stays within its
         // limits, and no snapshot (`base`) falls inside them.
         let continues = run.last().is_some_and(|(last, last_bytes)| {
-            let mut bases = history.bases.iter();
             chunk.first <= last.last + 1
                 && bytes.max(*last_bytes) <= SMALL_BYTES_MAX
                 && run_bytes + bytes <= MERGED_BYTES_MAX
                 && run.len() < MERGED_CHUNKS_MAX
-                && !bases.any(|base| (last.first..chunk.last).contains(&base.index))
+                && !history.bases.iter().any(|base| (last.first..chunk.last).contains(&base.index))
         });
         if !continues {
             runs.push(std::mem::take(&mut run));
@@ -55,7 +54,8 @@ pub fn runs(history: &History) -> Vec<Vec<(Chunk, u64)>> {
 
 /// Reads a non-empty run, and returns the name and bytes of the merged chunk.
 pub fn merge(store: &Store, group: GroupId, run: Vec<(Chunk, u64)>) -> anyhow::Result<(String, Bytes)> {
-    let (first, newest) = (run[0].0.first, run[run.len() - 1].0);
+    let (Chunk { first, .. }, _) = run[0];
+    let (newest, _) = run[run.len() - 1];
     let mut merged = BackupChunk {
         first_index: first,
         entries: Vec::new(),

@@ -113,7 +113,6 @@ impl BackupConfig {
         [shared, self.allow_private.as_slice()].concat()
     }
 
-    /// Returns the time for which purges of the log wait.
     pub fn purge_delay_ms(&self) -> u64 {
         if self.is_on() { u64::from(self.patience_s) * 1_000 } else { 0 }
     }

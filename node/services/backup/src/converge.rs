@@ -17,6 +17,7 @@ mod resolver;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use anyhow::Result;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_log::v1 as log;
@@ -31,14 +32,14 @@ use crate::cut::{Groups, RestoreState};
 
 /// Steps from this long before the end of the shortest log are examined too, because clocks differ.
 const TAIL_MS: u64 = 60_000;
-/// The same margin for transactions. A needless recap changes nothing, so it also allows for a provisional clock.
-const RECAP_MS: u64 = 7 * 86_400_000;
+/// The same margin for transactions. Re-examining one is harmless, so it is wide enough for a provisional clock.
+const TRANSACTION_MARGIN_MS: u64 = 7 * 86_400_000;
 /// An import that was decided this long before that end still counts as possibly incomplete.
 const IMPORT_MARGIN_MS: u64 = 1_000;
 
 /// Settles the last states of all groups, before `carry_over::prepare`. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub(crate) fn settle_sales(backup: &Backup, complete_ms: u64, groups: &mut Groups) -> anyhow::Result<Vec<String>> {
+pub(crate) fn settle_sales(backup: &Backup, complete_ms: u64, groups: &mut Groups) -> Result<Vec<String>> {
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
     let (mut exchanges, mut imports) = scan(&events)?;
@@ -64,18 +65,18 @@ pub(crate) fn settle_sales(backup: &Backup, complete_ms: u64, groups: &mut Group
 
 /// Runs the resolver on the last states of all groups, without I/O. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub fn resolve_groups(groups: &mut Groups, complete_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
+pub fn resolve_groups(groups: &mut Groups, complete_ms: u64, now_ms: u64) -> Result<Vec<String>> {
     keep_newest_copies(groups);
     let mut events = Events::new(groups);
-    let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms)?;
+    let notes = resolver::run(&mut events, complete_ms.saturating_sub(TRANSACTION_MARGIN_MS), now_ms)?;
     events.into_changed().store(groups)?;
     Ok(notes)
 }
 
 /// Works like [`resolve_groups`], on unpacked actors.
-pub fn resolve_sales(sales: &mut BTreeMap<SaleId, Sale>, complete_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
+pub fn resolve_sales(sales: &mut BTreeMap<SaleId, Sale>, complete_ms: u64, now_ms: u64) -> Result<Vec<String>> {
     let mut events = Events::from_unpacked(std::mem::take(sales));
-    let notes = resolver::run(&mut events, complete_ms.saturating_sub(RECAP_MS), now_ms);
+    let notes = resolver::run(&mut events, complete_ms.saturating_sub(TRANSACTION_MARGIN_MS), now_ms);
     *sales = events.into_unpacked();
     notes
 }
@@ -83,7 +84,7 @@ pub fn resolve_sales(sales: &mut BTreeMap<SaleId, Sale>, complete_ms: u64, now_m
 /// Ends the transactions that are in progress at a restore point. The running cluster would decide them at a
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
-pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
+pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> Result<Vec<String>> {
     let (mut events, mut later) = (Events::new(&restore.groups), Events::new(&restore.later_groups));
     let (mut exchanges, imports) = scan(&events)?;
     exchanges.adopt_decisions(&mut later)?;
@@ -94,8 +95,8 @@ pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result
     notes.extend(resolver::run(&mut events, 0, crate::now_ms())?);
     // A waiting edit of a series could open or publish an event that must stay off sale.
     let drafts = restore.later_map.listings.iter().filter(|(_, it)| it.0.is_draft);
-    for event in restore.stopped.iter().chain(drafts.map(|(event, _)| event)) {
-        if let Some(sale) = events.get_mut(SaleId(*event))?
+    for event in restore.stopped.iter().copied().chain(drafts.map(|(event, _)| SaleId(*event))) {
+        if let Some(sale) = events.get_mut(event)?
             && sale.next_series_update().is_some()
         {
             let mut state = sale.export();
@@ -120,7 +121,7 @@ pub(crate) fn describe_lost_upgrade(restore: &RestoreState) -> Option<String> {
     is_ahead.then(|| note.into())
 }
 
-fn scan(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
+fn scan(events: &Events<'_>) -> Result<(Exchanges, Imports)> {
     let (mut exchanges, mut imports) = (Exchanges::default(), Imports::default());
     events.for_each(|event, sale| {
         exchanges.add_state(event, sale);
@@ -135,18 +136,19 @@ fn keep_newest_copies(groups: &mut Groups) {
     let mut newest = BTreeMap::new();
     for state in groups.values() {
         for sale in &state.sales {
-            let last_move = newest.entry(sale.sale_id).or_insert(0);
-            *last_move = moves_of(state, sale.sale_id).came_by.max(*last_move);
+            let event = SaleId(sale.sale_id);
+            let last_move = newest.entry(event).or_insert(0);
+            *last_move = moves_of(state, event).came_by.max(*last_move);
         }
     }
     let retired = groups.values().flat_map(|state| &state.retired);
-    let deleted: BTreeSet<u64> = retired.map(|sale| sale.sale_id).collect();
+    let deleted: BTreeSet<SaleId> = retired.map(|sale| SaleId(sale.sale_id)).collect();
     for state in groups.values_mut() {
-        let events = state.sales.iter().map(|sale| sale.sale_id);
-        let is_stale = |event: &u64| deleted.contains(event) || moves_of(state, *event).came_by < newest[event];
-        let stale: BTreeSet<u64> = events.filter(is_stale).collect();
-        state.sales.retain(|sale| !stale.contains(&sale.sale_id));
-        state.moved.retain(|sale| !stale.contains(&sale.sale_id));
+        let events = state.sales.iter().map(|sale| SaleId(sale.sale_id));
+        let is_stale = |event: &SaleId| deleted.contains(event) || moves_of(state, *event).came_by < newest[event];
+        let stale: BTreeSet<SaleId> = events.filter(is_stale).collect();
+        state.sales.retain(|sale| !stale.contains(&SaleId(sale.sale_id)));
+        state.moved.retain(|sale| !stale.contains(&SaleId(sale.sale_id)));
     }
 }
 
@@ -155,7 +157,7 @@ fn keep_newest_copies(groups: &mut Groups) {
 pub(crate) fn settle_map(restore: &mut RestoreState) {
     for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
-            let moved = moves_of(state, event);
+            let moved = moves_of(state, SaleId(event));
             let in_map = restore.map.assignments.get(&event).map_or(0, |assignment| assignment.moves);
             let moves = in_map.max(moved.came_by).max(moved.fenced_by);
             let Some(entry) = restore.map.actor_mut(event).filter(|_| moves > 0) else {
@@ -171,7 +173,7 @@ pub(crate) fn settle_map(restore: &mut RestoreState) {
     }
 }
 
-fn moves_of(state: &log::GroupSnapshot, event: u64) -> log::MovedSale {
-    let moved = state.moved.iter().find(|sale| sale.sale_id == event);
+fn moves_of(state: &log::GroupSnapshot, event: SaleId) -> log::MovedSale {
+    let moved = state.moved.iter().find(|sale| sale.sale_id == event.0);
     moved.copied().unwrap_or_default()
 }

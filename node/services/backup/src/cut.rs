@@ -1,5 +1,4 @@
-//! Replays a backup into a [`RestoreState`]: the cluster's state at the restore point, and its `later_*` state at the end of the
-//! backup.
+//! Replays a backup into a [`RestoreState`]: the cluster's state at the restore point and at the end of the backup.
 //!
 //! Each log is cut before its first entry with a later timestamp. A cause in one group is committed before its effect
 //! in another is timestamped, so the cut has no effect without its cause, provided that the clocks agree.
@@ -10,12 +9,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::snapshot;
 use onsale_cluster::machine::Committed;
-use onsale_core::ids::HoldId;
+use onsale_core::ids::{HoldId, SaleId};
 use onsale_core::price::PurchaseOptions;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, CommandKind, Service};
@@ -36,19 +35,20 @@ pub struct RestoreState {
     pub map: Map,
     pub audit: RootAuditLog,
     pub groups: Groups,
+    /// The `later_` fields are the state at the end of the backup.
     pub later_map: Map,
     pub later_audit: RootAuditLog,
     pub later_groups: Groups,
     /// The events that are restored with their last settings instead of those at the restore point.
-    pub adopted: BTreeSet<u64>,
+    pub adopted: BTreeSet<SaleId>,
     /// The events that the restore keeps off sale.
-    pub stopped: BTreeSet<u64>,
+    pub stopped: BTreeSet<SaleId>,
     /// Whether events with later orders are paused until those are reinstated.
     pub awaits_reinstatement: bool,
     /// Whether the restore reinstates them itself.
     pub reinstates: bool,
     /// The sections that the restore then cancels again, by event.
-    pub cancelled_sections: BTreeMap<u64, Vec<u16>>,
+    pub cancelled_sections: BTreeMap<SaleId, Vec<u16>>,
     /// The term of the last forced takeover in the restored map.
     pub takeover_term: u64,
     pub facts: LogFacts,
@@ -60,23 +60,23 @@ pub struct RestoreState {
 #[derive(Default)]
 pub struct LogFacts {
     /// The promo codes, membership classes and trips with which holds were requested, by event and hold.
-    pub options: BTreeMap<(u64, HoldId), PurchaseOptions>,
+    pub options: BTreeMap<(SaleId, HoldId), PurchaseOptions>,
     /// The personal data that is erased by entries after a missing object, by event. No state includes those entries.
-    pub erased: BTreeMap<u64, BTreeSet<u32>>,
+    pub erased: BTreeMap<SaleId, BTreeSet<u32>>,
     /// The commands in such entries that withdraw or erase consents, by organiser.
-    pub withdrawals: BTreeMap<u64, Vec<Service>>,
+    pub withdrawals: BTreeMap<SaleId, Vec<Service>>,
     /// The keys that such entries revoke.
     pub revoked: BTreeSet<String>,
     /// The feature flag changes in such entries.
     pub flags: Vec<log::PutRelease>,
     /// The events that such entries unpublish.
-    pub drafts: BTreeSet<u64>,
+    pub drafts: BTreeSet<SaleId>,
     /// The groups whose last changes are unknown, because an object is missing.
     pub incomplete: BTreeSet<GroupId>,
     /// The events whose last time is beyond `horizon_ms`.
-    pub future_dated: BTreeSet<u64>,
+    pub future_dated: BTreeSet<SaleId>,
     /// The events in which retention erased something after the restore point.
-    pub expired: BTreeSet<u64>,
+    pub expired: BTreeSet<SaleId>,
     /// The ranges of real time that the log's clock jumped over. While the cluster's time is unconfirmed, that clock is
     /// *provisional* and runs behind; confirming the time makes it jump. The key is the log time at which it became
     /// provisional.
@@ -90,7 +90,7 @@ pub(crate) fn horizon_ms() -> u64 {
 
 impl RestoreState {
     /// Replays all groups. The backup must cover `at_ms`.
-    pub async fn at(backup: &Backup, at_ms: u64) -> anyhow::Result<RestoreState> {
+    pub async fn at(backup: &Backup, at_ms: u64) -> Result<RestoreState> {
         let mut state = RestoreState::default();
         for group in backup.groups() {
             state.replay_group(backup, group, at_ms).await?;
@@ -100,13 +100,13 @@ impl RestoreState {
     }
 
     /// Replays every group to the end of its log. The logs end at different times: see `converge`.
-    pub async fn latest(backup: &Backup) -> anyhow::Result<RestoreState> {
+    pub async fn latest(backup: &Backup) -> Result<RestoreState> {
         let mut state = RestoreState::default();
         for group in backup.groups() {
             let start = backup.history(group)?.starts().pop();
             let start = start.with_context(|| format!("the backup has no data for group {group} yet"))?;
             let mut playback = Playback::begin(backup, group, &start).await?;
-            playback.play(|_, _| false, |_| ()).await?;
+            playback.play_to_end().await?;
             state.digests += playback.digests;
             state.facts.record_future_clocks(&playback).await?;
             if group == ROOT_GROUP {
@@ -121,9 +121,8 @@ impl RestoreState {
 
     /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
     /// otherwise count as deleted. Their last state is taken from `complete_ms`, which all groups cover.
-    pub(crate) async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
-        let entries = self.later_map.actors();
-        let entries = entries.filter(|entry| entry.state != SaleState::Reserved);
+    pub(crate) async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> Result<()> {
+        let entries = self.later_map.actors().filter(|entry| entry.state != SaleState::Reserved);
         let mut missing: BTreeSet<u64> = entries.map(|entry| entry.sale_id).collect();
         for state in self.later_groups.values() {
             let deleted = state.retired.iter().map(|sale| sale.sale_id);
@@ -136,34 +135,27 @@ impl RestoreState {
         }
         for (group, mut state) in RestoreState::at(backup, complete_ms).await?.groups {
             state.sales.retain(|sale| missing.contains(&sale.sale_id));
+            state.moved.retain(|sale| missing.contains(&sale.sale_id));
             let later = self.later_groups.entry(group).or_default();
             later.sales.extend(state.sales);
-            state.moved.retain(|sale| missing.contains(&sale.sale_id));
             later.moved.extend(state.moved);
         }
         Ok(())
     }
 
     /// Replays one group to `at_ms` and then to the end of its log, and stores both states.
-    async fn replay_group(&mut self, backup: &Backup, group: GroupId, at_ms: u64) -> anyhow::Result<()> {
+    async fn replay_group(&mut self, backup: &Backup, group: GroupId, at_ms: u64) -> Result<()> {
         let starts = backup.history(group)?.starts();
         let start = starts.iter().rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
-        let start = start.with_context(|| {
-            let time = format_time(at_ms);
-            format!("the backup of group {group} does not cover {time}")
-        })?;
+        let start =
+            start.with_context(|| format!("the backup of group {group} does not cover {}", format_time(at_ms)))?;
         // An entry cannot be newer than its copy in the backup, regardless of its own timestamp.
         let is_later = move |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
-        self.replay_in_two(backup, group, start, is_later).await
+        self.replay_both_states(backup, group, start, is_later).await
     }
 
     /// Replays one group to the entry `index` and then to the end of its log, and stores both states.
-    pub(crate) async fn replay_from_index(
-        &mut self,
-        backup: &Backup,
-        group: GroupId,
-        index: u64,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn replay_from_index(&mut self, backup: &Backup, group: GroupId, index: u64) -> Result<()> {
         let history = backup.history(group)?;
         let starts = history.starts();
         let start = starts.iter().rfind(|it| it.first() <= index + 1);
@@ -171,17 +163,17 @@ impl RestoreState {
             self.facts.incomplete.insert(group);
         }
         let start = start.or(starts.first()).with_context(|| format!("the backup has no data for group {group}"))?;
-        self.replay_in_two(backup, group, start, move |entry: &Committed, _| entry.index > index).await?;
-        self.facts.read_withdrawals(backup, group, index + 1)
+        self.replay_both_states(backup, group, start, move |entry: &Committed, _| entry.index > index).await?;
+        self.facts.read_facts_from(backup, group, index + 1)
     }
 
-    async fn replay_in_two(
+    async fn replay_both_states(
         &mut self,
         backup: &Backup,
         group: GroupId,
         start: &ReplayStart,
         is_later: impl Fn(&Committed, u64) -> bool,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let starts = backup.history(group)?.starts();
         let mut playback = Playback::begin(backup, group, start).await?;
         let facts = &mut self.facts;
@@ -234,7 +226,7 @@ impl LogFacts {
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
     }
 
-    async fn record_future_clocks(&mut self, playback: &Playback) -> anyhow::Result<()> {
+    async fn record_future_clocks(&mut self, playback: &Playback) -> Result<()> {
         for (event, at_ms) in playback.read(None, Sale::now_ms).await? {
             self.future_dated.extend((at_ms > horizon_ms()).then_some(event));
         }
@@ -254,7 +246,7 @@ impl LogFacts {
                 // The jump starts at the time of this event's first part. Later parts may already have the confirmed
                 // time.
                 let parts = log::Entry::decode(entry.payload.clone()).unwrap_or_default().parts;
-                if let Some(part) = parts.iter().find(|part| part.sale_id == event) {
+                if let Some(part) = parts.iter().find(|part| part.sale_id == event.0) {
                     self.skipped.insert(since_ms, part.at_ms..to_ms);
                 }
             }
@@ -286,39 +278,22 @@ impl LogFacts {
     }
 
     /// Reads the erasures, withdrawals, revocations, drafts and feature flags in chunks that no replay reaches.
-    fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
+    fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> Result<()> {
         let history = backup.history(group)?;
         self.incomplete.extend(history.describe_hole(group).map(|_| group));
-        self.read_withdrawals(backup, group, history.starts().last().map_or(0, |start| start.end))
+        self.read_facts_from(backup, group, history.starts().last().map_or(0, |start| start.end))
     }
 
     /// Reads those changes in all entries from the index `first` on, without replaying them.
-    fn read_withdrawals(&mut self, backup: &Backup, group: GroupId, first: u64) -> anyhow::Result<()> {
+    fn read_facts_from(&mut self, backup: &Backup, group: GroupId, first: u64) -> Result<()> {
         let mut scratch = Scratch::default();
         each_entry(backup, group, first..u64::MAX, |entry| {
             if entry.index < first {
                 return Ok(());
             }
             if group == ROOT_GROUP {
-                for change in log::MapEntry::decode(entry.payload.clone())?.changes {
-                    match change.change {
-                        Some(Change::RevokeKey(revoke)) => {
-                            self.revoked.insert(revoke.key_id);
-                        }
-                        // Revoke a replaced key, so that the restore does not bring back its old password or roles.
-                        Some(Change::ReplaceKey(replace)) => {
-                            let before = replace.before.unwrap_or_default();
-                            let after =
-                                replace.after.filter(|after| !onsale_map::differs_only_by_attempts(&before, after));
-                            self.revoked.extend(after.map(|key| key.key_id));
-                        }
-                        Some(Change::PutRelease(put)) => self.flags.push(put),
-                        Some(Change::PutListing(put)) if put.is_draft => {
-                            self.drafts.insert(put.sale_id);
-                        }
-                        _ => {}
-                    }
-                }
+                let changes = log::MapEntry::decode(entry.payload.clone())?.changes;
+                changes.into_iter().filter_map(|it| it.change).for_each(|change| self.add_map_change(change));
                 return Ok(());
             }
             each_record(&entry.payload, |event, bytes| {
@@ -335,6 +310,25 @@ impl LogFacts {
             Ok(())
         })
     }
+
+    fn add_map_change(&mut self, change: Change) {
+        match change {
+            Change::RevokeKey(revoke) => {
+                self.revoked.insert(revoke.key_id);
+            }
+            // Revoke a replaced key, so that the restore does not bring back its old password or roles.
+            Change::ReplaceKey(replace) => {
+                let before = replace.before.unwrap_or_default();
+                let after = replace.after.filter(|after| !onsale_map::differs_only_by_attempts(&before, after));
+                self.revoked.extend(after.map(|key| key.key_id));
+            }
+            Change::PutRelease(put) => self.flags.push(put),
+            Change::PutListing(put) if put.is_draft => {
+                self.drafts.insert(SaleId(put.sale_id));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Visits the entries of all chunks that overlap a range of indexes, without replaying them and across holes.
@@ -342,8 +336,8 @@ pub(crate) fn each_entry(
     backup: &Backup,
     group: GroupId,
     range: Range<u64>,
-    mut visit: impl FnMut(&Committed) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
+    mut visit: impl FnMut(&Committed) -> Result<()>,
+) -> Result<()> {
     let mut chunks = backup.history(group)?.outer_chunks();
     chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
     for (_, chunk) in ReadAhead::new(&backup.store, group, chunks) {
@@ -355,11 +349,11 @@ pub(crate) fn each_entry(
 }
 
 /// Visits each command record of an entry, with its event ID.
-fn each_record(payload: &bytes::Bytes, mut visit: impl FnMut(u64, &[u8])) {
+fn each_record(payload: &bytes::Bytes, mut visit: impl FnMut(SaleId, &[u8])) {
     let entry = log::Entry::decode(payload.clone()).unwrap_or_default();
     for part in entry.parts {
         if let Some(log::part::Body::Commands(commands)) = &part.body {
-            Records::new(&commands.records).for_each(|bytes| visit(part.sale_id, bytes));
+            Records::new(&commands.records).for_each(|bytes| visit(SaleId(part.sale_id), bytes));
         }
     }
 }
@@ -376,12 +370,12 @@ pub(crate) fn all_sales(groups: &Groups) -> impl Iterator<Item = &log::SaleSnaps
     groups.values().flat_map(|group| &group.sales)
 }
 
-pub(crate) fn newest_copy(groups: &Groups, id: u64) -> Option<&log::SaleSnapshot> {
-    all_sales(groups).filter(|it| it.sale_id == id).max_by_key(|it| it.applied_index)
+pub(crate) fn newest_copy(groups: &Groups, id: SaleId) -> Option<&log::SaleSnapshot> {
+    all_sales(groups).filter(|it| it.sale_id == id.0).max_by_key(|it| it.applied_index)
 }
 
 /// Decodes a stored sale. A frozen sale gets its state from before the command that broke it.
-pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
+pub fn unpack(stored: &log::SaleSnapshot) -> Result<Sale> {
     let sale = snapshot::read(stored.contents.as_ref(), &stored.chapters);
     let mut sale = sale.with_context(|| format!("event {}", stored.sale_id))?;
     let (mut scratch, mut changes) = (Scratch::default(), Vec::new());

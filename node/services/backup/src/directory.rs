@@ -25,10 +25,7 @@ pub async fn open_directory(data_dir: &Path) -> anyhow::Result<Components> {
         match onsale_cluster::production::production(data_dir) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 if Instant::now() > deadline {
-                    bail!(
-                        "the directory is in use by another process. Stop that process or \
-                         choose another directory"
-                    );
+                    bail!("the directory is in use by another process. Stop that process or choose another directory");
                 }
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }

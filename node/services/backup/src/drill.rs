@@ -9,12 +9,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use onsale_actors::SaleMachines;
 use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
-use onsale_core::ids::SaleId;
 use onsale_log::v1::BackupDrill;
 use prometheus::Registry;
 
@@ -28,25 +27,23 @@ use crate::{Backup, layout, now_ms, print};
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs a drill in a temporary directory below `scratch`, and prints its result. Its time includes opening the backup.
-pub fn drill(open: impl FnOnce() -> anyhow::Result<Backup>, scratch: &Path, max_loss_s: u64) -> anyhow::Result<()> {
+pub fn drill(open: impl FnOnce() -> Result<Backup>, scratch: &Path, max_loss_s: u64) -> Result<()> {
     drill_with(open, scratch, max_loss_s, |_| Ok(()))
 }
 
 /// Works like [`drill`], and also requires `test_key` to succeed on samples of the backup's encrypted data.
 pub fn drill_with(
-    open: impl FnOnce() -> anyhow::Result<Backup>,
+    open: impl FnOnce() -> Result<Backup>,
     scratch: &Path,
     max_loss_s: u64,
-    test_key: impl FnOnce(&EncryptedSamples) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
+    test_key: impl FnOnce(&EncryptedSamples) -> Result<()>,
+) -> Result<()> {
     let (start, at_ms) = (Instant::now(), now_ms());
     let mut backup = open()?;
     backup.scratch = Scratch(Some(scratch.to_owned()));
     let temporary = tempfile::Builder::new().prefix("onsale-drill-").tempdir_in(scratch);
-    let temporary = temporary.with_context(|| {
-        let scratch = scratch.display();
-        format!("cannot create a temporary directory in {scratch} (--in)")
-    })?;
+    let temporary =
+        temporary.with_context(|| format!("cannot create a temporary directory in {} (--in)", scratch.display()))?;
     let dir = temporary.path().join("data");
     block_on(async {
         let restored = async {
@@ -59,8 +56,7 @@ pub fn drill_with(
         let verdict = verify(&backup).await?;
         crate::uploads::request_repairs(&backup.store, &verdict.holes)?;
         for group in &verdict.repairs {
-            let name = format!("{}/{group}", layout::REPAIRS);
-            backup.store.put(&name, Bytes::new())?;
+            backup.store.put(&format!("{}/{group}", layout::REPAIRS), Bytes::new())?;
             print(format_args!("group {group}: requested a new snapshot from its leader"))?;
         }
         let (restored, encrypted) = restored?;
@@ -84,13 +80,12 @@ pub fn drill_with(
              the same backup.to and can reach it, and that `onsale ctl clock` shows a confirmed time",
             max_loss_s
         );
-        let bytes = layout::encode(layout::DRILL, &drill);
-        backup.store.put(layout::DRILL, bytes)
+        backup.store.put(layout::DRILL, layout::encode(layout::DRILL, &drill))
     })
 }
 
 /// Starts the replicas of a restored directory, and checks that they have the orders.
-async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> {
+async fn start_and_check(dir: &Path, restored: &Restored) -> Result<()> {
     let config = onsale_cluster::Config {
         node_id: restored.node.id,
         listen_address: "127.0.0.1:0".into(),
@@ -114,10 +109,10 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
         }
         // The restore's report has the expected number of orders for each event.
         for (event, orders) in &restored.carried_over.orders {
-            let sale = sales.get(SaleId(*event));
+            let sale = sales.get(*event);
             // At the restore point, the sale was moving between Raft groups. Its data is complete, but only a real node
             // would reactivate it, so its orders cannot be counted.
-            if sale.is_none() && sales.has_whole_copy(SaleId(*event)).await {
+            if sale.is_none() && sales.has_whole_copy(*event).await {
                 continue;
             }
             let sale = sale.with_context(|| format!("event {event} is missing"))?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::ids::SaleId;
 use onsale_domain::orders::vault::Envelope;
 use onsale_map::Map;
 
@@ -13,7 +14,7 @@ pub struct EncryptedSamples {
     /// The cluster map, which has the keyring and the stored secrets.
     pub map: Map,
     /// One encrypted personal data entry for each pair of event ID and master key ID.
-    pub samples: BTreeMap<(u64, u64), Arc<Envelope>>,
+    pub samples: BTreeMap<(SaleId, u64), Arc<Envelope>>,
 }
 
 impl EncryptedSamples {
@@ -23,7 +24,7 @@ impl EncryptedSamples {
             let sale = unpack(stored)?;
             // `total_stored` is the number of entries ever stored. Erased ones are skipped.
             for entry in (0..sale.vault().total_stored()).filter_map(|number| sale.vault().get(number)) {
-                let key = (stored.sale_id, entry.envelope.key_id());
+                let key = (SaleId(stored.sale_id), entry.envelope.key_id());
                 samples.insert(key, Arc::clone(&entry.envelope));
             }
         }

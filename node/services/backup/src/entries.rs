@@ -75,10 +75,7 @@ impl Entries {
             Some((name, chunk)) if name.first <= next => (name, chunk?),
             later => {
                 let last = later.map_or(self.end, |(name, _)| name.first) - 1;
-                bail!(
-                    "the backup of group {group} has a hole: log entries {next} to {last} are \
-                     missing"
-                );
+                bail!("the backup of group {group} has a hole: log entries {next} to {last} are missing");
             }
         };
         // Chunks may overlap. Where they do, they must contain the same entries.
@@ -91,8 +88,7 @@ impl Entries {
             "{} contradicts the previous chunk: two clusters have written to this location",
             Object::Chunk(name).name(group)
         );
-        let digests = chunk.digests.iter().map(|it| (it.index, it.digest));
-        self.digests.extend(digests);
+        self.digests.extend(chunk.digests.iter().map(|it| (it.index, it.digest)));
         // Earlier digests can no longer be checked, because the replay has passed them.
         self.digests = self.digests.split_off(&next.saturating_sub(1));
         let unread = next..self.end;
@@ -117,8 +113,7 @@ impl Entries {
     fn emit_digests(&mut self, before: u64) {
         let later = self.digests.split_off(&before);
         let due = std::mem::replace(&mut self.digests, later).into_iter().filter(|(index, _)| index + 1 >= self.first);
-        let due = due.map(|(index, digest)| Item::Digest { index, digest });
-        self.ready.extend(due);
+        self.ready.extend(due.map(|(index, digest)| Item::Digest { index, digest }));
     }
 }
 

@@ -11,7 +11,7 @@ mod tests;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use async_trait::async_trait;
 use onsale_cluster::witness::{Succession, Witness};
 use onsale_map::{DataDirs, NodeId};
@@ -46,7 +46,7 @@ struct Chain {
 
 impl Chain {
     /// Fails if the location has no backup, because the mount point of a missing volume has no fence either.
-    fn read(store: &Store) -> anyhow::Result<Chain> {
+    fn read(store: &Store) -> Result<Chain> {
         let dirs = store.dirs()?;
         if !dirs.iter().any(|dir| dir == FENCES) {
             let is_backup = |dir: &String| group_of(dir).is_some() || generations::number_of(dir).is_some();
@@ -67,7 +67,7 @@ impl Chain {
     }
 
     /// Adds a fence, unless the newest one says the same. Returns `false` if another writer was first.
-    fn append(&self, store: &Store, succession: &Succession) -> anyhow::Result<bool> {
+    fn append(&self, store: &Store, succession: &Succession) -> Result<bool> {
         let next = succession.after(&self.newest.clone().unwrap_or_default());
         let next = next.with_context(|| format!("{store} has the fence of a cluster that has replaced this one"))?;
         if !self.is_damaged && self.newest.as_ref() == Some(&next) {
@@ -83,7 +83,8 @@ fn name(number: u64) -> String {
     format!("{FENCES}/{number:010}")
 }
 
-/// Returns a cluster's witness. `store` is the configured location, not one of its generations.
+/// Returns the `Witness` through which a cluster reads and adds fences.
+/// `store` is the configured location, not one of its generations.
 pub fn witness(store: Store) -> Arc<dyn Witness> {
     Arc::new(StoreWitness { store, requests: Arc::new(Semaphore::new(REQUESTS_MAX)) })
 }
@@ -96,7 +97,7 @@ struct StoreWitness {
 impl StoreWitness {
     async fn run<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Store) -> anyhow::Result<T> + Send + 'static,
+        work: impl FnOnce(&Store) -> Result<T> + Send + 'static,
     ) -> Result<T, String> {
         let store = self.store.clone();
         let slot = Arc::clone(&self.requests).try_acquire_owned().map_err(|_| format!("{store} does not respond"))?;
@@ -109,7 +110,7 @@ impl StoreWitness {
 }
 
 /// Runs blocking work on a thread of its own, because a network drive that hangs would occupy a pooled one for good.
-async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> anyhow::Result<T> + Send + 'static) -> anyhow::Result<T> {
+async fn on_thread<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
     let (reply, result) = oneshot::channel();
     std::thread::Builder::new().name("backup-fence".into()).spawn(move || reply.send(work()).is_ok())?;
     result.await.context("internal error: a thread panicked while accessing the fence")?
@@ -142,9 +143,9 @@ impl Witness for StoreWitness {
     }
 }
 
-/// Returns whether a generation belongs to a cluster with one of these directories, and has a head of a writer. A
-/// standby site's own store has the first without the second.
-fn is_written_by(store: &Store, dirs: &DataDirs, writers: &BTreeSet<NodeId>) -> anyhow::Result<bool> {
+/// Returns whether a cluster with one of these directories has claimed a generation, and one of the `writers` has
+/// written a head to it. A standby site's own store has only the claim.
+fn is_written_by(store: &Store, dirs: &DataDirs, writers: &BTreeSet<NodeId>) -> Result<bool> {
     for generation in generations::all(store)?.values().rev() {
         let is_writer = |node: NodeId| writers.is_empty() || writers.contains(&node);
         if generation.list(HEADS)?.iter().any(|(node, _)| node.parse().is_ok_and(is_writer))

@@ -9,9 +9,9 @@ use onsale_api::gap::{Channel, Gap, Line, Recorded};
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedPrice, ReinstatedSeats};
 use onsale_api::text::id_text;
 use onsale_core::hold::Hold;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::order::{Order, OrderState};
-use onsale_core::outcome::SeatRuns;
+use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_domain::Sale;
 use onsale_domain::orders::till::Purpose;
 use onsale_domain::sale::after_sale::FundSource;
@@ -21,7 +21,7 @@ use crate::cut::LogFacts;
 use crate::{format_time, now_ms};
 
 /// Returns the changes to an event's orders and holds between two states. `base` is `None` if it did not exist yet.
-pub(crate) fn between(event_id: u64, base: Option<&Sale>, last: &Sale, facts: &LogFacts) -> Vec<Line> {
+pub(crate) fn between(event_id: SaleId, base: Option<&Sale>, last: &Sale, facts: &LogFacts) -> Vec<Line> {
     let mut lines = Vec::new();
     let mut confirmed = BTreeSet::new();
     // Orders that were placed or changed after the restore point.
@@ -63,8 +63,7 @@ pub(crate) fn between(event_id: u64, base: Option<&Sale>, last: &Sale, facts: &L
             lines.push(Line {
                 event_id,
                 by_hand: Some(format!(
-                    "its ticket {place} was transferred: the new code is valid, but the \
-                     original buyer can read it"
+                    "its ticket {place} was transferred: the new code is valid, but the original buyer can read it"
                 )),
                 request: order_change(Acknowledged::Given, last, &order),
             });
@@ -121,10 +120,8 @@ fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
         return Some("it is part of a season ticket");
     }
     let is_partner_funded = sale.funds(id).iter().all(|it| it.source == FundSource::Partner);
-    (sale.payment(id).is_some() || !is_partner_funded).then_some(
-        "it may already have been refunded: check with the payment provider before you \
-         cancel it",
-    )
+    (sale.payment(id).is_some() || !is_partner_funded)
+        .then_some("it may already have been refunded: check with the payment provider before you cancel it")
 }
 
 fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
@@ -197,21 +194,15 @@ fn hold_release(sale: &Sale, hold: &Hold) -> Reinstate {
 
 /// Lists one place for each ticket, even if the ticket occupies several.
 fn seats(sale: &Sale, places: &SeatRuns) -> Vec<ReinstatedSeats> {
-    let primary = sale.primary_places(places);
-    let runs = primary.as_slice().iter().map(|run| ReinstatedSeats {
-        section: run.section,
-        first: run.first,
-        count: run.count,
-    });
-    runs.collect()
+    let convert = |&SeatRun { section, first, count }: &SeatRun| ReinstatedSeats { section, first, count };
+    sale.primary_places(places).as_slice().iter().map(convert).collect()
 }
 
 /// Builds the gap file's contents, with the lines grouped by partner and sales channel.
 pub(crate) fn by_channel(lines: Vec<Line>, recordings: Vec<Recorded>, map: &Map, at_ms: u64, complete_ms: u64) -> Gap {
     let mut channels = BTreeMap::<_, Vec<Line>>::new();
     for line in lines {
-        let key = (line.request.partner_id, line.request.channel);
-        channels.entry(key).or_default().push(line);
+        channels.entry((line.request.partner_id, line.request.channel)).or_default().push(line);
     }
     let channel = |((partner_id, channel), lines)| {
         let partner = map.partners.get(&partner_id);

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use onsale_cluster::Cluster;
 use onsale_map::{CollectMap as _, NodeId, Term};
 
@@ -47,13 +47,13 @@ impl Lineage {
 
     /// Returns the generation that this cluster writes to. It begins a new one only after a predecessor's, so a
     /// stranger's location is returned as it is, and its claim refuses the cluster.
-    pub fn own_generation(&self, location: &Store) -> anyhow::Result<Store> {
+    pub fn own_generation(&self, location: &Store) -> Result<Store> {
         if self.term == 0 {
             return Ok(location.clone());
         }
-        let (all, mut has_predecessor) = (all(location)?, false);
+        let all = all(location)?;
         let last = all.keys().copied().max().unwrap_or(1);
-        let mut is_last_unused = false;
+        let (mut has_predecessor, mut is_last_unused) = (false, false);
         for (number, store) in all.into_iter().rev() {
             match self.owner(&store)? {
                 // An older generation whose data has expired looks like an unused one.
@@ -67,7 +67,7 @@ impl Lineage {
     }
 
     /// Returns the newest generation of a cluster that this one has replaced, if the location has any.
-    pub fn predecessor(&self, location: &Store) -> anyhow::Result<Option<Store>> {
+    pub fn predecessor(&self, location: &Store) -> Result<Option<Store>> {
         for (number, store) in all(location)?.into_iter().rev() {
             if self.owner(&store)? == Owner::Predecessor && (number == 1 || has_begun(&store)?) {
                 return Ok(Some(store));
@@ -76,7 +76,7 @@ impl Lineage {
         Ok(None)
     }
 
-    fn owner(&self, store: &Store) -> anyhow::Result<Owner> {
+    fn owner(&self, store: &Store) -> Result<Owner> {
         let claim = Claim::read(store)?;
         if claim.is_none() && !claim::has_data(store)? {
             return Ok(Owner::Nobody);
@@ -100,7 +100,7 @@ pub fn nth(location: &Store, number: u32) -> Store {
 }
 
 /// Returns the generations of a location, by number.
-pub fn all(location: &Store) -> anyhow::Result<BTreeMap<u32, Store>> {
+pub fn all(location: &Store) -> Result<BTreeMap<u32, Store>> {
     let dirs = location.dirs()?;
     let numbers = dirs.iter().filter_map(|dir| number_of(dir)).chain([1]);
     Ok(numbers.map(|number| (number, nth(location, number))).collect_map())
@@ -113,7 +113,7 @@ pub(crate) fn number_of(dir: &str) -> Option<u32> {
 
 impl Backup {
     /// Lists the generation of a location that has the latest state.
-    pub fn newest(location: &Store) -> anyhow::Result<Backup> {
+    pub fn newest(location: &Store) -> Result<Backup> {
         for (number, store) in all(location)?.into_iter().rev() {
             if number > 1 && has_begun(&store)? {
                 return Backup::of(store);
@@ -131,7 +131,7 @@ pub fn split(name: &str) -> (&str, u32) {
 
 /// Returns false for a generation whose cluster was lost again before its first snapshots were complete. That cluster
 /// had not sold anything yet. A damaged generation counts, so that a restore never falls back unnoticed.
-fn has_begun(store: &Store) -> anyhow::Result<bool> {
+fn has_begun(store: &Store) -> Result<bool> {
     if !claim::has_data(store)? {
         return Ok(false);
     }
@@ -146,10 +146,11 @@ fn has_begun(store: &Store) -> anyhow::Result<bool> {
 
 /// Deletes the data of the generations before `own` that were replaced before `until_ms`. Their claims and audit
 /// checkpoints stay. Returns the number of objects.
-pub fn delete_replaced(location: &Store, own: &Store, until_ms: u64) -> anyhow::Result<usize> {
-    let own = split(&own.to_string()).1;
+pub fn delete_replaced(location: &Store, own: &Store, until_ms: u64) -> Result<usize> {
+    let own_name = own.to_string();
+    let (_, own_number) = split(&own_name);
     let (mut is_due, mut deleted) = (false, 0);
-    for (_, store) in all(location)?.range(..=own).rev() {
+    for (_, store) in all(location)?.range(..=own_number).rev() {
         if is_due {
             for dir in store.dirs()? {
                 if layout::group_of(&dir).is_some() || [HEADS, REPAIRS, UPLOADS].contains(&dir.as_str()) {

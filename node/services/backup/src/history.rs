@@ -117,11 +117,9 @@ impl History {
     /// Returns whether a new snapshot is needed to restore the latest state, or for retention to continue.
     pub(crate) fn needs_snapshot(&self) -> bool {
         let newest = self.bases.last();
-        let mut damaged = self.damaged.iter();
+        // A damaged snapshot matters only if no intact one is newer.
         self.first_missing().is_some()
-            // A damaged snapshot matters only if no intact one is newer.
-            || damaged
-                .any(|(object, _)| matches!(object, Object::Base(base) if Some(base) > newest))
+            || self.damaged.iter().any(|(object, _)| matches!(object, Object::Base(base) if Some(base) > newest))
     }
 
     /// Returns the positions at which a replay can start, oldest first.
@@ -187,11 +185,9 @@ impl History {
     /// Describes the hole that prevents restoring the latest state, if there is one.
     pub(crate) fn describe_hole(&self, group: GroupId) -> Option<String> {
         let first = self.first_missing()?;
-        let damage = self.damaged.last();
-        let cause = damage.map_or(String::new(), |(_, damage)| format!(" ({damage})"));
+        let cause = self.damaged.last().map_or(String::new(), |(_, damage)| format!(" ({damage})"));
         Some(format!(
-            "the backup of group {group} has a hole: objects with log entries from {first} \
-             onwards are missing{cause}"
+            "the backup of group {group} has a hole: objects with log entries from {first} onwards are missing{cause}"
         ))
     }
 
@@ -209,8 +205,7 @@ impl History {
         let (now_ms, mut marks) = (crate::now_ms(), Vec::from_iter(self.all_marks()));
         marks.retain(|mark| mark.as_of_ms > now_ms + CLOCK_SKEW_MAX_MS);
         for Mark { index, .. } in marks {
-            let as_of_ms = at_ms.min(now_ms);
-            self.marks.push(Mark { index, as_of_ms });
+            self.marks.push(Mark { index, as_of_ms: at_ms.min(now_ms) });
         }
     }
 

@@ -17,7 +17,9 @@ struct Goal {
 }
 
 #[derive(Default)]
-pub(crate) struct LagTracker(BTreeMap<GroupId, Goal>);
+pub(crate) struct LagTracker {
+    goals: BTreeMap<GroupId, Goal>,
+}
 
 impl LagTracker {
     /// Compares the store's heads with the earlier goals, and replaces those that are met. `committed` has 0 for a
@@ -28,17 +30,17 @@ impl LagTracker {
         committed: &BTreeMap<GroupId, u64>,
         heads: &[BackupMark],
     ) -> Option<Instant> {
-        self.0.retain(|group, goal| {
+        self.goals.retain(|group, goal| {
             // Only a new mark meets a goal. A leader renews its mark in every round, even while its group is idle, so
             // an unchanged mark means that the backup has stalled.
             let mut marks = heads.iter().filter(|mark| mark.group_id == *group);
             let is_met = marks.any(|mark| mark.index >= goal.committed && !goal.marks.contains(mark));
             !is_met && committed.contains_key(group)
         });
-        let oldest = self.0.values().map(|goal| goal.since).min();
+        let oldest = self.goals.values().map(|goal| goal.since).min();
         for (group, committed) in committed {
             let marks = heads.iter().filter(|mark| mark.group_id == *group);
-            self.0.entry(*group).or_insert_with(|| Goal {
+            self.goals.entry(*group).or_insert_with(|| Goal {
                 since: now,
                 committed: *committed,
                 marks: marks.copied().collect(),

@@ -1,14 +1,14 @@
 //! Prepares a point-in-time restore so that the orders placed after the restore point can be reinstated under their
 //! original numbers. `reapply` does that from the [`Recording`] that is made here.
 //!
-//! An order's number is its position in the event's list of orders, and its ticket codes depend on it. A [`RestoreState`] has
-//! the cluster's state at the restore point and, in its `later_*` fields, at the end of the backup. The *log level* is
-//! the version of the replicated log's format and rules.
+//! An order's number is its position in the event's list of orders, and its ticket codes depend on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::Result;
 use onsale_actors::codec::snapshot;
 use onsale_core::features::Feature;
+use onsale_core::ids::SaleId;
 use onsale_core::orders::Deal;
 use onsale_domain::Sale;
 use onsale_domain::orders::season_part::PURCHASE_ROUND;
@@ -23,7 +23,7 @@ use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
 use crate::rewind;
 
 /// Raises all events to the backup's last log level, which their later orders need.
-pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
+pub(crate) fn keep_log_level(restore: &mut RestoreState) -> Result<()> {
     let level = restore.later_map.log_level();
     for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
         if level::of_group(group)? >= level {
@@ -43,12 +43,12 @@ pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
 }
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
-pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> Result<()> {
     let mut existing: BTreeSet<u64> = all_sales(&restore.groups).map(|sale| sale.sale_id).collect();
     for (group, later) in &restore.later_groups {
         for stored in later.sales.iter().filter(|sale| existing.insert(sale.sale_id)) {
-            let event = stored.sale_id;
-            let entry = restore.map.sales.get(&event);
+            let event = SaleId(stored.sale_id);
+            let entry = restore.map.sales.get(&event.0);
             let group = entry.map_or(*group, |entry| entry.group);
             let last = unpack(stored)?.export();
             let state = restore.groups.get_mut(&group);
@@ -62,7 +62,7 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
                 continue;
             }
             state.sales.push(log::SaleSnapshot {
-                sale_id: event,
+                sale_id: event.0,
                 layout: stored.layout.clone(),
                 ..snapshot::write(&settings_of(last)?, level)
             });
@@ -77,15 +77,15 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
 
 /// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
 /// otherwise be valid instead of the real ones.
-pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> Result<()> {
     for group in restore.groups.values_mut() {
         let level = level::of_group(group)?;
         for stored in &mut group.sales {
-            let event = stored.sale_id;
-            let modes = [&restore.map, &restore.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
+            let event = SaleId(stored.sale_id);
+            let modes = [&restore.map, &restore.later_map].map(|map| map.sales.get(&event.0).map(|it| it.test_mode));
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
-                && let Some(last) = all_sales(&restore.later_groups).find(|it| it.sale_id == event)
+                && let Some(last) = all_sales(&restore.later_groups).find(|it| it.sale_id == event.0)
                 && let last = unpack(last)?.export()
                 && !last.rules.test_mode
                 && last.level <= level
@@ -95,7 +95,7 @@ pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<Strin
                 // The audit log stays as it was at the restore point.
                 let mut state = settings_of(last)?;
                 state.audit_log = base.audit_log;
-                // Without its records, a peer's recap would bring test orders back.
+                // Keep the transactions' records, or the resolver would bring test orders back from other actors.
                 state.extensions.protocol = base.extensions.protocol;
                 let encoded = snapshot::write(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
@@ -109,7 +109,7 @@ pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<Strin
 }
 
 /// Returns a state with the settings of `last`, but without its orders, holds and personal data.
-fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
+fn settings_of(last: SaleState) -> Result<SaleState> {
     let mut state = SaleState {
         phase: last.phase,
         now_ms: last.now_ms,
@@ -154,7 +154,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
 }
 
 /// Returns the season tickets that are being bought at the restore point.
-pub(crate) fn seasons_in_flight(groups: &Groups) -> anyhow::Result<BTreeSet<u128>> {
+pub(crate) fn seasons_in_flight(groups: &Groups) -> Result<BTreeSet<u128>> {
     let mut orders = BTreeSet::new();
     for stored in all_sales(groups) {
         if snapshot::chapters::has_seasons(&stored.chapters) {
@@ -168,15 +168,15 @@ pub(crate) fn seasons_in_flight(groups: &Groups) -> anyhow::Result<BTreeSet<u128
 
 /// Returns for each event the season tickets that another event may still complete, because their purchase or their
 /// payment is open.
-pub(crate) fn awaited_seasons(groups: &Groups) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
-    let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
+pub(crate) fn awaited_seasons(groups: &Groups) -> Result<BTreeMap<SaleId, BTreeSet<u128>>> {
+    let mut awaited = BTreeMap::<SaleId, BTreeSet<u128>>::new();
     for stored in all_sales(groups) {
         let sale = unpack(stored)?;
         let state = sale.export();
         for (order, season) in &state.seasons {
             if season.round == PURCHASE_ROUND && !season.is_idle() {
                 for event in &season.others {
-                    awaited.entry(event.0).or_default().insert(order.0);
+                    awaited.entry(*event).or_default().insert(order.0);
                 }
             }
         }
@@ -187,7 +187,7 @@ pub(crate) fn awaited_seasons(groups: &Groups) -> anyhow::Result<BTreeMap<u64, B
             if let Some(Deal::AcrossEvents { parts }) = payment.deal.as_deref() {
                 // The first part belongs to this event, which takes the payment.
                 for (event, _) in parts.iter().skip(1) {
-                    awaited.entry(event.0).or_default().insert(payment.order.0);
+                    awaited.entry(*event).or_default().insert(payment.order.0);
                 }
             }
         }

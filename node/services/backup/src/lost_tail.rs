@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use onsale_api::gap::{Line, Recorded};
 use onsale_core::ids::SaleId;
 use onsale_log::v1::{RecoveryNote, SaleSnapshot, SurvivingLog};
@@ -29,14 +29,14 @@ pub struct LostTail {
     state: RestoreState,
     has_root: bool,
     /// The events that have changed in the tail.
-    events: BTreeSet<u64>,
+    events: BTreeSet<SaleId>,
     /// The time until which the backup has everything, or 0.
     pub complete_until_ms: u64,
 }
 
 impl LostTail {
     /// Reads the backup in `store`. It blocks, and keeps the states in nameless files below `scratch`.
-    pub fn read(store: Store, logs: &[SurvivingLog], scratch: &Path) -> anyhow::Result<LostTail> {
+    pub fn read(store: Store, logs: &[SurvivingLog], scratch: &Path) -> Result<LostTail> {
         let mut backup = Backup::of(store)?;
         backup.scratch = Scratch(Some(scratch.to_owned()));
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
@@ -50,7 +50,7 @@ impl LostTail {
         tail
     }
 
-    pub(crate) async fn replay(backup: &Backup, logs: &[SurvivingLog]) -> anyhow::Result<LostTail> {
+    pub(crate) async fn replay(backup: &Backup, logs: &[SurvivingLog]) -> Result<LostTail> {
         let (mut state, mut has_root) = (RestoreState::default(), false);
         for group in backup.groups() {
             // A group that was created in the tail has no surviving log.
@@ -69,12 +69,12 @@ impl LostTail {
     }
 
     /// Returns the events and organisers that have changed in the tail.
-    pub fn actors(&self) -> impl Iterator<Item = u64> + '_ {
+    pub fn actors(&self) -> impl Iterator<Item = SaleId> + '_ {
         self.events.iter().copied()
     }
 
     /// Unpacks the changes of one of the `actors`, which the running cluster has in `group`.
-    pub fn changes_of(&self, id: u64, group: GroupId) -> anyhow::Result<LostChanges> {
+    pub fn changes_of(&self, id: SaleId, group: GroupId) -> Result<LostChanges> {
         let snapshots @ [_, newest] = self.snapshots(id);
         let mut in_group = self.state.later_groups.get(&group).into_iter().flat_map(|it| &it.sales);
         let has_stayed = in_group.any(|it| Some(it) == newest);
@@ -91,13 +91,13 @@ impl LostTail {
     }
 
     /// Returns what the running cluster's map lacks.
-    pub fn repair_map(&self, current: &Map) -> anyhow::Result<MapRepair> {
+    pub fn repair_map(&self, current: &Map) -> Result<MapRepair> {
         let mut repair = if self.has_root {
             map::repair(&self.state.map, &self.state.later_map, current)
         } else {
             MapRepair::default()
         };
-        for id in self.actors().filter(|id| current.actor(*id).is_none() && !SaleId(*id).is_organiser()) {
+        for id in self.actors().filter(|id| current.actor(id.0).is_none() && !id.is_organiser()) {
             let [_, last] = self.snapshots(id);
             let orders = last.map(unpack).transpose()?.map_or(0, |it| it.counts().orders);
             let text = format!(
@@ -105,27 +105,27 @@ impl LostTail {
                  again, and enter them from {}",
                 gap::TAKEOVER_GAP_FILE
             );
-            repair.notes.extend(last.map(|_| RecoveryNote { sale_id: id, text, needs_action: true }));
+            repair.notes.extend(last.map(|_| RecoveryNote { sale_id: id.0, text, needs_action: true }));
             repair.needs_gap_file |= orders > 0;
         }
         Ok(repair)
     }
 
     /// Writes the whole tail as a gap file for `orders reinstate`, and returns its path.
-    pub fn write_gap_file(&self, data_dir: &Path, map: &Map, lost_since_ms: u64) -> anyhow::Result<PathBuf> {
+    pub fn write_gap_file(&self, data_dir: &Path, map: &Map, lost_since_ms: u64) -> Result<PathBuf> {
         let (mut lines, mut recordings) = (Vec::new(), Vec::new());
-        for id in self.actors().filter(|id| !SaleId(*id).is_organiser()) {
+        for id in self.actors().filter(|id| !id.is_organiser()) {
             let [base, last] = self.snapshots(id).map(|it| it.map(unpack).transpose());
             let (base, Some(last)) = (base?, last?) else {
                 continue;
             };
-            let own = gap::between(id, base.as_ref(), &last, &self.state.facts);
+            let event_lines = gap::between(id, base.as_ref(), &last, &self.state.facts);
             let recording = base.and_then(|base| Recording::new(base.export(), last.export()));
             if let Some(recording) = recording.filter(Recording::has_changes) {
-                let ids = own.iter().map(Line::id).collect();
+                let ids = event_lines.iter().map(Line::id).collect();
                 recordings.push(Recorded { event_id: id, ids, recording: recording.encode()? });
             }
-            lines.extend(own);
+            lines.extend(event_lines);
         }
         let gap = gap::by_channel(lines, recordings, map, lost_since_ms, self.complete_until_ms);
         let path = data_dir.join(gap::TAKEOVER_GAP_FILE);
@@ -138,19 +138,19 @@ impl LostTail {
     }
 
     /// Returns an actor at the last shared entry, and at the end of the backup.
-    fn snapshots(&self, id: u64) -> [Option<&SaleSnapshot>; 2] {
+    fn snapshots(&self, id: SaleId) -> [Option<&SaleSnapshot>; 2] {
         [&self.state.groups, &self.state.later_groups].map(|groups| newest_copy(groups, id))
     }
 }
 
 /// Returns whether the backup lacks a part of the log of the actor's group.
-fn is_incomplete(state: &RestoreState, id: u64) -> bool {
+fn is_incomplete(state: &RestoreState, id: SaleId) -> bool {
     let groups = state.facts.incomplete.iter().filter_map(|group| state.groups.get(group));
-    groups.flat_map(|group| &group.sales).any(|it| it.sale_id == id)
+    groups.flat_map(|group| &group.sales).any(|it| it.sale_id == id.0)
 }
 
 /// Returns whether the backup has an entry that the surviving log lacks. Raft orders logs by their last term and index.
-fn is_behind(backup: &Backup, log: &SurvivingLog) -> anyhow::Result<bool> {
+fn is_behind(backup: &Backup, log: &SurvivingLog) -> Result<bool> {
     let history = backup.history(log.group_id)?;
     if history.starts().is_empty() || history.end() <= log.shared_index + 1 {
         return Ok(false);

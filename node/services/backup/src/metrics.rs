@@ -27,13 +27,11 @@ impl BackupMetrics {
             )?,
             drill_age: seconds(
                 "onsale_backup_drill_age_seconds",
-                "Time since the last successful backup drill, or since the backup started \
-                 if no drill has succeeded.",
+                "Time since the last successful backup drill, or since the backup started if no drill has succeeded.",
             )?,
             written: counter(
                 "onsale_backup_written_bytes_total",
-                "Bytes of log entries and snapshots that this node has written to the \
-                 backup.",
+                "Bytes of log entries and snapshots that this node has written to the backup.",
             )?,
             failures: counter(
                 "onsale_backup_failures_total",

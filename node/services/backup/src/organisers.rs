@@ -42,7 +42,7 @@ pub(crate) fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
 }
 
 /// Makes the map list the organisers that the groups have. One that no group has is created again when the cluster runs.
-pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> anyhow::Result<()> {
+pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<SaleId, GroupId>) -> anyhow::Result<()> {
     let map = &mut restore.map;
     for (group, stored) in stored_in(&restore.groups) {
         if map.actor(stored.sale_id).is_none() {
@@ -50,7 +50,7 @@ pub fn reconcile(restore: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> 
         }
     }
     for (id, entry) in &mut map.organisers {
-        if homes.contains_key(id) {
+        if homes.contains_key(&SaleId(*id)) {
             entry.state = SaleState::Opened;
         } else {
             entry.state = SaleState::Reserved;

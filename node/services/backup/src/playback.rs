@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use async_trait::async_trait;
 use bytes::Bytes;
 use onsale_actors::clock::DisciplinedClock;
@@ -15,6 +15,7 @@ use onsale_actors::{SaleMachines, Sales};
 use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
 use onsale_cluster::machine::{Committed, Machine, Machines as _};
 use onsale_cluster::restore::StandaloneRoot;
+use onsale_core::ids::SaleId;
 use onsale_log::v1 as log;
 use onsale_map::{GroupId, ROOT_GROUP, Term};
 use prometheus::Registry;
@@ -39,27 +40,26 @@ pub struct Playback {
 }
 
 /// Starts sale actors whose clock is never set, so that they decide nothing by themselves.
-pub async fn idle_sales() -> anyhow::Result<Arc<Sales>> {
+pub async fn idle_sales() -> Result<Arc<Sales>> {
     start_sales(0, onsale_actors::Config::default()).await
 }
 
 /// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
-pub(crate) async fn archiving_sales(scratch: &Scratch) -> anyhow::Result<Arc<Sales>> {
+pub(crate) async fn archiving_sales(scratch: &Scratch) -> Result<Arc<Sales>> {
     let config = onsale_actors::Config { archive_after_ms: u64::MAX, ..onsale_actors::Config::default() };
     let sales = start_sales(crate::now_ms(), config).await?;
     sales.set_archive(scratch.archive()?);
     Ok(sales)
 }
 
-async fn start_sales(now_ms: u64, config: onsale_actors::Config) -> anyhow::Result<Arc<Sales>> {
+async fn start_sales(now_ms: u64, config: onsale_actors::Config) -> Result<Arc<Sales>> {
     let clock = DisciplinedClock::new(now_ms);
     let metrics = SaleMetrics::new(&Registry::new())?;
-    let starting = Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0);
-    Ok(starting.await?)
+    Ok(Sales::start(config, Arc::new(clock), metrics, Faults::default(), 0).await?)
 }
 
 /// Runs an offline command on a runtime of its own.
-pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     let outcome = runtime.block_on(work);
     // The log's threads may still be sleeping on the runtime's timers.
@@ -69,7 +69,7 @@ pub fn block_on<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Res
 
 impl Playback {
     /// Loads the group's snapshot at `start`, if it has one, and prepares to replay the entries that follow.
-    pub async fn begin(backup: &Backup, group: GroupId, start: &ReplayStart) -> anyhow::Result<Playback> {
+    pub async fn begin(backup: &Backup, group: GroupId, start: &ReplayStart) -> Result<Playback> {
         let root = StandaloneRoot::default();
         let sales = if group == ROOT_GROUP { None } else { Some(archiving_sales(&backup.scratch).await?) };
         let machine = match &sales {
@@ -82,7 +82,7 @@ impl Playback {
             let state = base::stream(&backup.store, group, snapshot)?;
             let restored = machine.restore_from(state).await;
             if restored.is_err() {
-                // The machine can meet damage before the checksum does. Only reported damage is skipped.
+                // The machine can meet damage before the checksum does. A restore skips only a `Damage` error.
                 base::verify(&backup.store, group, snapshot)?;
             }
             restored.with_context(|| format!("group {group} at entry {index}"))?;
@@ -106,9 +106,9 @@ impl Playback {
         &mut self,
         is_beyond: impl Fn(&Committed, u64) -> bool,
         mut visit: impl FnMut(&Committed),
-    ) -> anyhow::Result<bool> {
+    ) -> Result<bool> {
         let group = self.group;
-        let is_due = |item: &anyhow::Result<Item>| match item {
+        let is_due = |item: &Result<Item>| match item {
             Ok(Item::Entry { entry, written_ms }) => !is_beyond(entry, *written_ms),
             Ok(Item::Digest { .. }) | Err(_) => true,
         };
@@ -133,32 +133,36 @@ impl Playback {
         Ok(self.items.peek().is_some())
     }
 
-    pub async fn digest(&self) -> anyhow::Result<u64> {
+    pub async fn play_to_end(&mut self) -> Result<()> {
+        self.play(|_, _| false, |_| ()).await.map(drop)
+    }
+
+    pub async fn digest(&self) -> Result<u64> {
         Ok(self.machine.digest().await?.await?)
     }
 
     /// Reads one event, or all. Events that are frozen, or fenced for a move, are skipped.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
-        event: Option<u64>,
+        event: Option<SaleId>,
         read: impl FnOnce(&onsale_domain::Sale) -> T + Clone + Send + 'static,
-    ) -> anyhow::Result<Vec<(u64, T)>> {
+    ) -> Result<Vec<(SaleId, T)>> {
         // The digest is only a barrier: it completes once all replayed entries have been applied.
         self.digest().await?;
         let mut values = Vec::new();
         let sales = self.sales.as_ref().map(|sales| sales.actors());
         for sale in sales.unwrap_or_default() {
-            if event.is_none_or(|event| event == sale.id().0)
+            if event.is_none_or(|event| event == sale.id())
                 && let Ok(value) = sale.peek(read.clone()).await
             {
-                values.push((sale.id().0, value));
+                values.push((sale.id(), value));
             }
         }
         Ok(values)
     }
 
     /// Returns the state of a sale group.
-    pub async fn sales(&self) -> anyhow::Result<log::GroupSnapshot> {
+    pub async fn sales(&self) -> Result<log::GroupSnapshot> {
         let state = self.machine.capture().await?.await?;
         let pieces = (0..usize::MAX).map_while(&*state).map(|piece| piece.map_err(anyhow::Error::from));
         Ok(log::GroupSnapshot::decode(self.scratch.concat(pieces)?)?)

@@ -14,6 +14,7 @@ use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::Records;
 use onsale_actors::codec::snapshot;
 use onsale_core::bounds::PINNED_MS;
+use onsale_core::ids::SaleId;
 use onsale_core::orders::Stage;
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Phase;
@@ -28,7 +29,7 @@ use prost::Message as _;
 
 use crate::cut::{RestoreState, decode_service, each_entry, horizon_ms, newest_copy, sort_holds, unpack};
 use crate::playback::Playback;
-use crate::reapply::rebuild_planes;
+use crate::reapply::{bits, rebuild_planes};
 use crate::{Backup, ReplayStart, format_time, now_ms};
 
 /// The facts about one event that are collected from the log.
@@ -45,7 +46,7 @@ struct Evidence {
 /// A batch that may have acted too early, so that the event has to be read just before it.
 struct Suspect {
     index: u64,
-    event: u64,
+    event: SaleId,
     at_ms: u64,
     /// The event's start time, as given in each `ExpireEnvelopes` command of the batch.
     expiries: Vec<u64>,
@@ -81,7 +82,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
             evidence.infer_expired(base, &last);
             rewritten.extend((base.now_ms() > horizon_ms()).then(|| format!("event/{event}/")));
         }
-        let entry = restore.map.sales.get(event).or(restore.later_map.sales.get(event));
+        let entry = restore.map.sales.get(&event.0).or(restore.later_map.sales.get(&event.0));
         let restored = base.as_ref().unwrap_or(&last);
         let retention = restored.retention(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
         // Restore only the envelopes that are gone, although the terms of either state would still retain them.
@@ -111,7 +112,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
         }
         for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
             let level = level::of_group(group)?;
-            for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
+            for stored in group.sales.iter_mut().filter(|it| it.sale_id == event.0) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
                 let encoded = snapshot::write(&state, level);
                 (stored.contents, stored.chapters) = (encoded.contents, encoded.chapters);
@@ -134,7 +135,7 @@ async fn collect_evidence(
     backup: &Backup,
     group: GroupId,
     point_ms: Option<u64>,
-    events: &mut BTreeMap<u64, Evidence>,
+    events: &mut BTreeMap<SaleId, Evidence>,
 ) -> anyhow::Result<()> {
     let (starts, horizon_ms) = (backup.history(group)?.starts(), horizon_ms());
     let mut current = None::<(ReplayStart, Playback)>;
@@ -176,13 +177,13 @@ fn suspects(
     backup: &Backup,
     group: GroupId,
     point_ms: Option<u64>,
-    events: &mut BTreeMap<u64, Evidence>,
+    events: &mut BTreeMap<SaleId, Evidence>,
 ) -> anyhow::Result<Vec<Suspect>> {
     let (mut suspects, mut jumped) = (Vec::new(), BTreeSet::new());
     let (mut scratch, horizon_ms) = (Scratch::default(), horizon_ms());
     each_entry(backup, group, 0..u64::MAX, |entry| {
         for part in log::Entry::decode(entry.payload.clone())?.parts {
-            let (index, event, at_ms) = (entry.index, part.sale_id, part.at_ms);
+            let (index, event, at_ms) = (entry.index, SaleId(part.sale_id), part.at_ms);
             let (Some(evidence), Some(log::part::Body::Commands(commands))) = (events.get_mut(&event), &part.body)
             else {
                 continue;
@@ -264,7 +265,8 @@ impl Evidence {
             if let Some(slot @ None) = vault.kept.get_mut(number as usize)
                 && master.is_none_or(|master| master == item.envelope.master)
             {
-                (*slot, count) = (Some(item.clone()), count + 1);
+                *slot = Some(item.clone());
+                count += 1;
             }
         }
         count
@@ -315,13 +317,12 @@ impl Evidence {
     }
 }
 
-/// Returns whether all places of a run are free. A seated section has bitmaps with 64 seats in each word.
 fn is_available(state: &SaleState, run: &SeatRun) -> bool {
     match &state.planes[usize::from(run.section)] {
         SectionPlanes::General { capacity, held, sold } => held + sold + u32::from(run.count) <= *capacity,
-        SectionPlanes::Seated { held, sold, blocked, .. } => (run.first as usize..)
-            .take(run.count.into())
-            .all(|seat| (held[seat / 64] | sold[seat / 64] | blocked[seat / 64]) >> (seat % 64) & 1 == 0),
+        SectionPlanes::Seated { held, sold, blocked, .. } => {
+            bits(run).all(|(word, bit)| (held[word] | sold[word] | blocked[word]) & bit == 0)
+        }
     }
 }
 
@@ -359,8 +360,7 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
         clamp(&mut item.missed_ms);
     }
     // If the wrong clock opened the waiting room early, its shuffle cannot be undone, so pause the sale instead.
-    let room = state.room.as_ref();
-    let is_early = room.is_some_and(|room| room.plan.open_at_ms > now_ms);
+    let is_early = state.room.as_ref().is_some_and(|room| room.plan.open_at_ms > now_ms);
     if is_early && state.phase == Phase::Open {
         state.phase = Phase::Paused;
     }

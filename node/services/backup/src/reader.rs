@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_cluster::machine::Committed;
@@ -18,7 +18,7 @@ use prost::Message as _;
 
 use crate::entries::Item;
 use crate::history::{History, ReplayStart, Span};
-use crate::layout::{self, BaseSnapshot, Damage, Object};
+use crate::layout::{self, Damage, Object};
 use crate::scratch::Scratch;
 use crate::{Entries, Store};
 
@@ -42,12 +42,12 @@ pub struct Snapshot {
 
 impl Backup {
     /// Opens a backup that is plain or has a key of its own. See [`Store::at`].
-    pub fn open(from: &str) -> anyhow::Result<Backup> {
+    pub fn open(from: &str) -> Result<Backup> {
         Backup::newest(&Store::at(from)?)
     }
 
     /// Lists the backup in a store.
-    pub fn of(store: Store) -> anyhow::Result<Backup> {
+    pub fn of(store: Store) -> Result<Backup> {
         // The claim is optional here, because it is the first object that a bucket's lifecycle rule deletes.
         let is_backup = store.get(layout::CLUSTER)?.is_some() || crate::claim::has_data(&store)?;
         ensure!(is_backup, "there is no backup at {store}");
@@ -95,7 +95,7 @@ impl Backup {
         self.groups.keys().copied().collect()
     }
 
-    pub fn history(&self, group: GroupId) -> anyhow::Result<&History> {
+    pub fn history(&self, group: GroupId) -> Result<&History> {
         self.groups.get(&group).with_context(|| format!("the backup has no data for group {group}"))
     }
 
@@ -111,7 +111,7 @@ impl Backup {
     }
 
     /// Like `spans`, but starts when the cluster created its groups, and fails if there is no restore point.
-    pub(crate) fn restore_points(&self) -> anyhow::Result<Vec<Span>> {
+    pub(crate) fn restore_points(&self) -> Result<Vec<Span>> {
         let mut spans = self.spans();
         // A span from 0 reaches back to the beginning of the log. Start it at the first group's creation instead.
         if let Some(first) = spans.first_mut().filter(|first| first.from_ms == 0) {
@@ -141,12 +141,12 @@ impl Backup {
 
     /// Returns the state that `entries` follow, or `None` if they start at the beginning of the log.
     #[cfg(test)]
-    pub(crate) fn oldest_snapshot(&self, group: GroupId) -> anyhow::Result<Option<Snapshot>> {
+    pub(crate) fn oldest_snapshot(&self, group: GroupId) -> Result<Option<Snapshot>> {
         self.snapshot(group, &self.oldest(group)?)
     }
 
     /// Returns all entries of a group after `oldest_snapshot`, each once and in order. Fails at a hole.
-    pub fn entries(&self, group: GroupId) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Committed>> + use<>> {
+    pub fn entries(&self, group: GroupId) -> Result<impl Iterator<Item = Result<Committed>> + use<>> {
         let first = self.oldest(group)?.first();
         let items = self.items(group, first..self.history(group)?.end())?;
         Ok(items.filter_map(|item| match item {
@@ -157,7 +157,7 @@ impl Backup {
     }
 
     /// Returns the last cluster map that can be read.
-    pub fn last_map(&self) -> anyhow::Result<Map> {
+    pub fn last_map(&self) -> Result<Map> {
         let mut backup = self.clone();
         loop {
             match backup.map() {
@@ -169,7 +169,7 @@ impl Backup {
     }
 
     /// Returns the newest cluster map.
-    pub fn map(&self) -> anyhow::Result<Map> {
+    pub fn map(&self) -> Result<Map> {
         let start = self.history(ROOT_GROUP)?.starts().pop().context("the backup has no cluster map yet")?;
         let root = StandaloneRoot::default();
         let machine = root.machine();
@@ -182,20 +182,18 @@ impl Backup {
                 machine.deliver(entry).now_or_never().context(not_ready)??;
             }
         }
-        Ok(root.state().0)
+        let (map, _audit_log) = root.state();
+        Ok(map)
     }
 
     /// Returns the state at a start, or `None` at the beginning of the log.
-    pub fn snapshot(&self, group: GroupId, start: &ReplayStart) -> anyhow::Result<Option<Snapshot>> {
-        let read = |base: BaseSnapshot| {
-            let state = crate::base::read(&self.store, group, base)?;
-            anyhow::Ok(Snapshot { index: base.index, state })
-        };
-        start.base.map(read).transpose()
+    pub fn snapshot(&self, group: GroupId, start: &ReplayStart) -> Result<Option<Snapshot>> {
+        let Some(base) = start.base else { return Ok(None) };
+        Ok(Some(Snapshot { index: base.index, state: crate::base::read(&self.store, group, base)? }))
     }
 
     /// Returns the entries in a range of indexes, with the digests that were recorded among them.
-    pub fn items(&self, group: GroupId, range: std::ops::Range<u64>) -> anyhow::Result<Entries> {
+    pub fn items(&self, group: GroupId, range: std::ops::Range<u64>) -> Result<Entries> {
         let history = self.history(group)?;
         let mut chunks = history.outer_chunks();
         chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
@@ -203,7 +201,7 @@ impl Backup {
         Ok(Entries::new(&self.store, group, chunks, digests, range))
     }
 
-    fn oldest(&self, group: GroupId) -> anyhow::Result<ReplayStart> {
+    fn oldest(&self, group: GroupId) -> Result<ReplayStart> {
         let oldest = self.history(group)?.starts().first().copied();
         oldest.with_context(|| format!("group {group} has no snapshot, and the start of its log is missing"))
     }
@@ -215,7 +213,7 @@ fn creates_group(entry: &Committed) -> bool {
 }
 
 /// Returns the marks of all intact heads, and the errors of the others.
-pub(crate) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<String>)> {
+pub(crate) fn read_heads(store: &Store) -> Result<(Vec<BackupMark>, Vec<String>)> {
     let (mut marks, mut damaged) = (Vec::new(), Vec::new());
     for (node, _) in store.list(layout::HEADS)? {
         let name = format!("{}/{node}", layout::HEADS);
@@ -229,15 +227,12 @@ pub(crate) fn read_heads(store: &Store) -> anyhow::Result<(Vec<BackupMark>, Vec<
     Ok((marks, damaged))
 }
 
-pub(crate) fn read_head(store: &Store, name: &str) -> anyhow::Result<BackupHead> {
+pub(crate) fn read_head(store: &Store, name: &str) -> Result<BackupHead> {
     Ok(layout::decode(name, &store.read(name)?)?)
 }
 
-pub(crate) fn read_history(store: &Store, group: GroupId, heads: &[BackupMark]) -> anyhow::Result<History> {
-    let list = || {
-        let listing = store.list(&layout::group_dir(group))?;
-        anyhow::Ok(History::new(group, &listing, heads))
-    };
+pub(crate) fn read_history(store: &Store, group: GroupId, heads: &[BackupMark]) -> Result<History> {
+    let list = || store.list(&layout::group_dir(group)).map(|listing| History::new(group, &listing, heads));
     let first = list()?;
     if first.describe_hole(group).is_none() {
         return Ok(first);

@@ -24,6 +24,7 @@ use base64::engine::general_purpose::STANDARD;
 use onsale_actors::codec::snapshot::chapters;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Reapply, id};
+use onsale_api::text::id_text;
 use onsale_core::ids::{HoldId, OrderId};
 use onsale_domain::Sale;
 use onsale_domain::protocol::{Status, Transaction};
@@ -35,7 +36,7 @@ use prost::Message as _;
 
 use self::record::Versions;
 pub(crate) use self::record::placeholder;
-pub(crate) use self::seats::rebuild_planes;
+pub(crate) use self::seats::{bits, rebuild_planes};
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
 pub const LOST_ORDER_PURPOSE: &str = onsale_core::seating::Purpose::LOST_ORDER;
@@ -49,7 +50,6 @@ pub struct Recording {
     recorded: SaleState,
 }
 
-/// The operator's choices.
 #[derive(Clone, Debug, Default)]
 pub struct Choices {
     /// The IDs of orders and holds that stay as they are.
@@ -58,7 +58,6 @@ pub struct Choices {
     pub allows_new_codes: bool,
 }
 
-/// The effects of a merge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The orders and payments that change. ID 0 stands for transfers, vouchers and the seating plan.
@@ -75,6 +74,14 @@ pub struct Report {
 impl Report {
     pub fn changes_nothing(&self) -> bool {
         self.changed.is_empty() && self.released.is_empty()
+    }
+
+    pub(crate) fn changed_orders(&self) -> usize {
+        self.changed.iter().filter(|id| **id != record::TRANSFERS).count()
+    }
+
+    pub(crate) fn first_conflict(&self) -> Option<String> {
+        self.unfit.first_key_value().map(|(id, reason)| format!("order {}: {reason}", id_text(id.0)))
     }
 }
 
@@ -113,8 +120,7 @@ impl Recording {
     pub fn merge(&self, current: &SaleState, choices: &Choices, now_ms: u64) -> anyhow::Result<(Sale, Report)> {
         ensure!(
             continues(&self.base, current),
-            "the recording belongs to another event, or to a later restore point than this \
-             cluster's"
+            "the recording belongs to another event, or to a later restore point than this cluster's"
         );
         let is_plan_only = self.has_revisions() && !self.has_changed_orders();
         let widened = match revision::widen(&self.recorded, current) {
@@ -122,8 +128,7 @@ impl Recording {
             Err(_) if is_plan_only => None,
             widened => widened?,
         };
-        let fitted = widened.as_ref().unwrap_or(current);
-        let versions = Versions::new(&self.base, &self.recorded, fitted);
+        let versions = Versions::new(&self.base, &self.recorded, widened.as_ref().unwrap_or(current));
         let mut plan = self.plan(&versions, current, choices);
         if is_plan_only && widened.is_some() {
             plan.report.changed.insert(record::TRANSFERS);
@@ -136,15 +141,14 @@ impl Recording {
             // Resuming the sale is a change too. Report one, or the caller would not install the result.
             plan.report.changed.insert(record::TRANSFERS);
         }
-        // The payment of a basket or an exchange is valid only with a purchase record. `reinstate` fills it in below.
         let extensions = &mut state.extensions;
         if !plan.report.changes_nothing() {
             Arc::make_mut(&mut extensions.holders).reinstate(&self.recorded.extensions.holders);
         }
+        // The payment of a basket or an exchange is valid only with a purchase record. `reinstate` fills it in below.
         for order in &plan.report.changed {
             if self.recorded.extensions.purchases.orders.contains_key(order) {
-                let purchases = Arc::make_mut(&mut extensions.purchases);
-                purchases.orders.entry(*order).or_default();
+                Arc::make_mut(&mut extensions.purchases).orders.entry(*order).or_default();
             }
         }
         if let Some(recorded) = &self.recorded.extensions.gift_cards
@@ -185,9 +189,7 @@ impl Recording {
             let (event, old) = self.recorded.extensions.purchases.orders.get(id)?.parent?;
             let [_, _, now] = versions.get(*id);
             (now.order.is_none() && choices.skipped.contains(&old.0)).then(|| {
-                let (old, event) = (onsale_api::text::id_text(old.0), event.0);
-                let reason = format!("it depends on order {old} of event {event}");
-                (*id, reason + ", which is not reinstated")
+                (*id, format!("it depends on order {} of event {}, which is not reinstated", id_text(old.0), event.0))
             })
         });
         let orphans = orphans.collect_map();
@@ -234,8 +236,7 @@ impl Recording {
 
     /// Returns the IDs of all orders, payments and holds that a merge could change.
     pub(crate) fn ids(&self) -> BTreeSet<u128> {
-        let records = record::records_by_order(&self.recorded, &self.recorded);
-        let orders = records.into_keys().map(|id| id.0);
+        let orders = record::records_by_order(&self.recorded, &self.recorded).into_keys().map(|id| id.0);
         let holds = self.base.holds.iter().map(|hold| hold.id.0);
         orders.chain(holds).collect()
     }
@@ -300,6 +301,5 @@ pub fn read_request(request: &Reapply) -> Result<(Recording, Choices), Problem> 
     let choices = Choices { skipped: skipped.collect::<Result<_, _>>()?, allows_new_codes: request.allow_new_codes };
     let damaged =
         |reason| Problem::bad_request(format!("recording: is damaged or was edited after the restore: {reason:#}"));
-    let recording = Recording::decode(&request.recording).map_err(damaged)?;
-    Ok((recording, choices))
+    Ok((Recording::decode(&request.recording).map_err(damaged)?, choices))
 }

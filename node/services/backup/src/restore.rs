@@ -7,7 +7,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
 use onsale_cluster::restore::Contents;
@@ -30,7 +30,7 @@ pub struct Options {
     pub node: Option<NodeEntry>,
     /// That node's `log.segment_mib`.
     pub segment_mib: u64,
-    /// Whether that node permanently stops the nodes of the backed-up cluster.
+    /// Whether that node permanently stops the nodes of the backed-up cluster. If not, it is a test copy.
     pub fences: bool,
     /// Whether the operator reviews the gap and reinstates it. Sales and doors stay closed until then.
     pub is_reviewed: bool,
@@ -48,12 +48,10 @@ impl Default for Options {
     }
 }
 
-/// A restored data directory.
 pub struct Restored {
     pub data_dir: PathBuf,
     pub node: NodeEntry,
     pub at_ms: u64,
-    /// The report on the later changes that were carried over.
     pub carried_over: CarriedOver,
     /// The changes that were acknowledged after the restore point.
     pub gap: Gap,
@@ -78,15 +76,15 @@ pub struct Outcome {
 }
 
 /// Restores a backup into an empty directory.
-pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> anyhow::Result<Restored> {
+pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> Result<Restored> {
     Ok(restore_in_detail(backup, options, dir).await?.restored)
 }
 
-pub async fn restore_in_detail(backup: &Backup, options: &Options, dir: &Path) -> anyhow::Result<Outcome> {
+pub async fn restore_in_detail(backup: &Backup, options: &Options, dir: &Path) -> Result<Outcome> {
     restore_into(backup, options, Target::begin(dir)?).await
 }
 
-pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target: Target) -> anyhow::Result<Outcome> {
+pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target: Target) -> Result<Outcome> {
     if options.fences {
         target.predecessor = Some(Predecessor::observe(&backup.store, target.is_in_place)?);
     }
@@ -180,9 +178,8 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         complete_ms,
     );
 
-    let lost = target.write_uploads(&backup.store, &state.map);
-    let lost = lost.with_context(|| format!("cannot create {}", dir.display()))?;
-    report.notes.extend(lost);
+    let context = || format!("cannot create {}", dir.display());
+    report.notes.extend(target.write_uploads(&backup.store, &state.map).with_context(context)?);
 
     // Write the directory. Its logs begin after the highest index in the backup.
     let ends = backup.groups.values().map(|history| history.end());
@@ -192,15 +189,11 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         node: node.clone(),
         map: state.map,
         audit_log: state.audit,
-        states: states
-            .map(|(group, snapshot)| Ok((group, backup.scratch.encode(snapshot)?)))
-            .collect::<anyhow::Result<_>>()?,
+        states: states.map(|(group, snapshot)| Ok((group, backup.scratch.encode(snapshot)?))).collect::<Result<_>>()?,
         index: onsale_cluster::restore::first_index_after(ends.max().unwrap_or(0)),
     };
     let others = rejoining.as_deref().unwrap_or_default();
-    let write = target.write(contents, options.segment_mib, &gap, others);
-    let context = || format!("cannot create {}", dir.display());
-    let set_aside = write.await.with_context(context)?;
+    let set_aside = target.write(contents, options.segment_mib, &gap, others).await.with_context(context)?;
     let restored = Restored {
         data_dir: dir,
         node,
@@ -247,29 +240,27 @@ fn recovery_record(
     let notes = report.notes.iter().filter(|text| !(text.starts_with('"') && text.ends_with(':'))).map(|text| {
         let decision = report.decisions.iter().find(|(_, it)| it == text);
         let needs_action = options.fences && decision.is_some();
-        RecoveryNote { sale_id: decision.map_or(0, |(event, _)| *event), text: text.clone(), needs_action }
+        RecoveryNote { sale_id: decision.map_or(0, |(event, _)| event.0), text: text.clone(), needs_action }
     });
     add_recovery_notes(&mut recovery, notes);
     recovery
 }
 
 /// Describes what a restore of the latest state would do with work that only some groups' logs contain.
-pub async fn partial_work(backup: &Backup) -> anyhow::Result<Vec<String>> {
+pub async fn partial_work(backup: &Backup) -> Result<Vec<String>> {
     let (mut state, complete_ms) = replay(backup, None).await?;
     converge::settle_sales(backup, complete_ms, &mut state.later_groups)
 }
 
 /// Returns the state to restore, and the time until which the backup has everything.
-async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreState, u64)> {
+async fn replay(backup: &Backup, at_ms: Option<u64>) -> Result<(RestoreState, u64)> {
     let ends = backup.groups.values().map(|history| history.spans().pop());
     let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
     let complete_ms = ends_ms.fold(now_ms(), u64::min);
-    let hole = backup.holes().next();
-    let mut state = match (at_ms, hole) {
+    let first_hole = backup.holes().next();
+    let mut state = match (at_ms, first_hole) {
         (None, None) => RestoreState::latest(backup).await?,
-        (None, Some(missing)) => {
-            bail!("{missing}. With --at you can restore {}", coverage(backup)?)
-        }
+        (None, Some(hole)) => bail!("{hole}. With --at you can restore {}", describe_coverage(backup)?),
         (Some(at_ms), _) => {
             let mut backup = backup.clone();
             for history in backup.groups.values_mut() {
@@ -283,7 +274,7 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
                 1 => String::new(),
                 number => format!(". Times before the last recovery are in --generation {}", number - 1),
             };
-            ensure!(is_covered, "{at} cannot be restored: the backup covers {}{hint}", coverage(backup)?);
+            ensure!(is_covered, "{at} cannot be restored: the backup covers {}{hint}", describe_coverage(backup)?);
             let state = RestoreState::at(backup, at_ms).await?;
             // If the log's clock was running behind at `at_ms`, cut at the time that it showed instead.
             match state.facts.provisional_ms(at_ms) {
@@ -296,18 +287,14 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
     Ok((state, complete_ms))
 }
 
-/// Describes the restore points.
-fn coverage(backup: &Backup) -> anyhow::Result<String> {
+fn describe_coverage(backup: &Backup) -> Result<String> {
     let spans = backup.restore_points()?.into_iter();
-    let spans = spans.map(|span| {
-        let (from, until) = (format_time(span.from_ms), format_time(span.until_ms));
-        format!("{from} to {until}")
-    });
+    let spans = spans.map(|span| format!("{} to {}", format_time(span.from_ms), format_time(span.until_ms)));
     Ok(spans.collect::<Vec<_>>().join(", and "))
 }
 
 /// Returns the data directories of the backed-up cluster's nodes.
-fn predecessors(backup: &Backup, map: &Map, notes: &mut Vec<String>) -> anyhow::Result<Vec<ExpelledDir>> {
+fn predecessors(backup: &Backup, map: &Map, notes: &mut Vec<String>) -> Result<Vec<ExpelledDir>> {
     let incarnations = claim::incarnations(&backup.store)?;
     let mut dirs = Vec::new();
     for node in map.nodes.values() {
@@ -317,8 +304,7 @@ fn predecessors(backup: &Backup, map: &Map, notes: &mut Vec<String>) -> anyhow::
         }
         if dirs.len() == before {
             notes.push(format!(
-                "old node {} cannot be fenced off, because the backup does not identify it. \
-                 Keep it switched off",
+                "old node {} cannot be fenced off, because the backup does not identify it. Keep it switched off",
                 node.id
             ));
         }
@@ -392,8 +378,7 @@ impl Restored {
             None => writeln!(
                 f,
                 "next: start node {} on {dir} with node.peer_address {}\n  \
-                 start the other nodes on empty directories, with their old \
-                 cluster.founders or cluster.join = {:?}",
+                 start the other nodes on empty directories, with their old cluster.founders or cluster.join = {:?}",
                 node.id, node.peer_address, node.http_address
             )?,
         }

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_core::bounds::PINNED_MS;
+use onsale_core::ids::SaleId;
 use onsale_core::orders::{FeedState, PricesState};
 use onsale_core::price::List;
 use onsale_core::rejection::Phase;
@@ -226,7 +227,7 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
         // Reinstated.
         leases: _,
         tally: _,
-        // Those under way are ended by `converge::point`, and their orders are reinstated.
+        // Those under way are ended by `converge`, and their orders are reinstated.
         imports: _,
         rebookings: _,
     } = header;
@@ -307,8 +308,7 @@ fn personal_data(base: &mut Option<VaultState>, last: &VaultState, undone: &mut 
     }
     undone.record_if_changed("privacy terms", terms != *later);
     if terms != *before {
-        let vault = base.get_or_insert_default();
-        vault.ledger.terms.push((from, Arc::new(terms)));
+        base.get_or_insert_default().ledger.terms.push((from, Arc::new(terms)));
     }
 }
 
@@ -366,7 +366,10 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, layout: &[u
             (SectionPlanes::General { capacity: _, held: _, sold: _ }, _)
             | (_, SectionPlanes::General { capacity: _, held: _, sold: _ }) => continue,
         };
-        let has = |plane: &[u64], seat: u32| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
+        let has = |plane: &[u64], seat: u32| {
+            let (word, bit) = bit_of(seat);
+            plane[word] & bit != 0
+        };
         let is_available = |seat| !(has(held, seat) || has(sold, seat) || has(blocked, seat));
         let has_unblocked = (0..*seats).any(|seat| has(before, seat) && is_available(seat));
         undone.record_if_changed("unblocked seats", has_unblocked);
@@ -405,12 +408,12 @@ fn opens_by_itself(state: &SaleState) -> bool {
 }
 
 /// Keeps an event from selling, now and by its schedule. Returns a line for the operator if that changes anything.
-pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<String> {
+pub fn stop_sales(event: SaleId, state: &mut SaleState, map: &mut Map) -> Option<String> {
     if let Some(note) = state.note.strip_prefix(AWAITING) {
         state.note = note.to_owned();
     }
-    let is_draft = map.listings.get(&event).is_some_and(|it| it.0.is_draft);
-    let opens_ms = map.sales.get_mut(&event).map(|it| &mut it.details.sale_opens_at_ms);
+    let is_draft = map.listings.get(&event.0).is_some_and(|it| it.0.is_draft);
+    let opens_ms = map.sales.get_mut(&event.0).map(|it| &mut it.details.sale_opens_at_ms);
     // A scheduled opening counts only if it is set (not 0) and the sale has not opened yet.
     let opens_ms = opens_ms.filter(|at_ms| **at_ms > 0 && state.phase == Phase::Announced);
     if state.phase != Phase::Open && !opens_by_itself(state) && opens_ms.is_none() {
@@ -469,4 +472,9 @@ pub(crate) fn rewind_audit_log(audit: &mut RootAuditLog, last: &RootAuditLog, no
         notes.push(format!("undone: {lost} records of the cluster's audit log"));
     }
     *audit = RootAuditLog::from_records(audit.secret().or(last.secret()), audit.iter().cloned().collect());
+}
+
+/// Returns the word of a bit plane that has a seat, and the seat's mask in it.
+pub(crate) fn bit_of(seat: u32) -> (usize, u64) {
+    (seat as usize / 64, 1 << (seat % 64))
 }

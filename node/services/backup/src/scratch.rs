@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use onsale_domain::Sale;
@@ -34,15 +34,15 @@ enum Archived {
 
 impl Scratch {
     /// Returns an archive for the finished events of a replay.
-    pub fn archive(&self) -> anyhow::Result<Arc<dyn Archive>> {
+    pub fn archive(&self) -> Result<Arc<dyn Archive>> {
         let (file, end) = (self.file()?.map(Arc::new), AtomicU64::new(0));
         Ok(Arc::new(ScratchArchive { file, end }))
     }
 
     /// Concatenates pieces. The result is mapped from a file, so the kernel can drop its pages at any time.
-    pub fn concat(&self, pieces: impl Iterator<Item = anyhow::Result<Bytes>>) -> anyhow::Result<Bytes> {
+    pub fn concat(&self, pieces: impl Iterator<Item = Result<Bytes>>) -> Result<Bytes> {
         let Some(mut file) = self.file()? else {
-            return Ok(pieces.collect::<anyhow::Result<Vec<Bytes>>>()?.concat().into());
+            return Ok(pieces.collect::<Result<Vec<Bytes>>>()?.concat().into());
         };
         for piece in pieces {
             file.write_all(&piece?).context("cannot write a scratch file")?;
@@ -53,13 +53,13 @@ impl Scratch {
     }
 
     /// Serialises a group one event at a time.
-    pub fn encode(&self, mut group: GroupSnapshot) -> anyhow::Result<Bytes> {
+    pub fn encode(&self, mut group: GroupSnapshot) -> Result<Bytes> {
         let sales = std::mem::take(&mut group.sales).into_iter();
         let messages = sales.map(|sale| GroupSnapshot { sales: vec![sale], ..GroupSnapshot::default() });
         self.concat(messages.chain([group]).map(|it| Ok(it.encode_to_vec().into())))
     }
 
-    fn file(&self) -> anyhow::Result<Option<File>> {
+    fn file(&self) -> Result<Option<File>> {
         let create = |dir: &PathBuf| {
             tempfile::tempfile_in(dir).with_context(|| format!("cannot create a scratch file in {}", dir.display()))
         };

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
+use anyhow::Result;
 use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_cluster::Cluster;
 use onsale_map::{ROOT_GROUP, Term};
@@ -36,7 +37,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    pub fn open(&self, filter: Option<AddressFilter>) -> anyhow::Result<Store> {
+    pub fn open(&self, filter: Option<AddressFilter>) -> Result<Store> {
         Store::entered(&self.settings.clone().into(), &self.key, filter)
     }
 }
@@ -75,7 +76,7 @@ impl BackupService {
         data_dir: &Path,
         cluster: &Cluster,
         registry: &Registry,
-    ) -> anyhow::Result<Arc<BackupService>> {
+    ) -> Result<Arc<BackupService>> {
         let service = BackupService {
             config: config.clone(),
             data_dir: data_dir.canonicalize()?,
@@ -93,9 +94,9 @@ impl BackupService {
     }
 
     /// Starts shipping. Any earlier destination must have been stopped.
-    pub fn ship_to(&self, store: Store, keep_days: Option<u32>) -> anyhow::Result<()> {
+    pub fn ship_to(&self, store: Store, keep_days: Option<u32>) -> Result<()> {
         let keep_days = keep_days.unwrap_or(self.config.keep_days);
-        // A cluster with its first history needs no request to know its generation.
+        // A cluster that was never restored or taken over uses the first generation, so it can start at once.
         let term = (self.cluster.takeover_term() == 0).then_some(0);
         let mut location = lock(&self.location);
         if term.is_some() {
@@ -106,7 +107,7 @@ impl BackupService {
         Ok(())
     }
 
-    fn launch(&self, store: Store, keep_days: u32) -> anyhow::Result<()> {
+    fn launch(&self, store: Store, keep_days: u32) -> Result<()> {
         let config = BackupConfig { keep_days, ..self.config.clone() };
         let shipping = Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
         *lock(&self.state) = State::Running(store, Arc::new(shipping));
@@ -114,7 +115,7 @@ impl BackupService {
     }
 
     /// Ships to the generation of the cluster's current history, if that has changed.
-    async fn find_generation(&self) -> anyhow::Result<()> {
+    async fn find_generation(&self) -> Result<()> {
         let term = self.cluster.takeover_term();
         let is_known = self.cluster.is_caught_up() && self.cluster.map().fencing.term == term;
         let Some(wanted) = lock(&self.location).clone().filter(|it| is_known && it.term != Some(term)) else {

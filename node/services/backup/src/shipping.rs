@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use onsale_cluster::{Cluster, ReplicaState};
 use onsale_log::v1::{BackupDrill, BackupHead, BackupMark};
@@ -45,14 +45,12 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of shipping rounds between reads of the last drill and the heads.
 const MONITOR_ROUNDS: u32 = 5;
 
-/// The handle of a running backup.
 pub(crate) struct Shipping {
     shared: Arc<Shared>,
     supervisor: JoinHandle<()>,
 }
 
-/// Each group's mark, and the monotonic time up to which it is known to be complete: when this node began to confirm
-/// that it was still the leader.
+/// Each group's mark, and the monotonic time up to which it is complete: when its leader's read barrier began.
 type Marks = BTreeMap<GroupId, (BackupMark, Option<Instant>)>;
 
 /// What a node has seen of its store.
@@ -98,7 +96,7 @@ impl Shipping {
         store: Store,
         cluster: &Cluster,
         metrics: BackupMetrics,
-    ) -> anyhow::Result<Shipping> {
+    ) -> Result<Shipping> {
         let shared = Arc::new(Shared {
             store,
             cluster: cluster.clone(),
@@ -137,10 +135,7 @@ impl Shipping {
         let deadline = Instant::now() + limit;
         while !self.supervisor.is_finished() {
             if Instant::now() > deadline {
-                return tracing::warn!(
-                    "the last log entries may be missing from the backup because the store is \
-                     slow"
-                );
+                return tracing::warn!("the last log entries may be missing from the backup because the store is slow");
             }
             tokio::time::sleep(POLL_INTERVAL / 5).await;
         }
@@ -155,7 +150,7 @@ impl Shared {
     }
 
     /// Returns the claim, which proves that the store belongs to this cluster.
-    pub fn claim(&self) -> anyhow::Result<Claim> {
+    pub fn claim(&self) -> Result<Claim> {
         let mut cached = lock(&self.claim);
         let term = self.cluster.takeover_term();
         if self.is_diverged.load(Ordering::Acquire) {
@@ -182,14 +177,14 @@ impl Shared {
     }
 
     /// Writes an object, if the claim still holds.
-    pub fn put(&self, claim: &Claim, name: &str, bytes: Bytes) -> anyhow::Result<()> {
+    pub fn put(&self, claim: &Claim, name: &str, bytes: Bytes) -> Result<()> {
         self.verify_claim(claim)?;
         self.store.put(name, bytes)
     }
 
     /// Checks that the store is still the claimed one, and that no forced takeover has begun since. Everything that the
     /// node read from its logs before this call then belongs to the store's history.
-    pub(crate) fn verify_claim(&self, claim: &Claim) -> anyhow::Result<()> {
+    pub(crate) fn verify_claim(&self, claim: &Claim) -> Result<()> {
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
@@ -205,7 +200,7 @@ impl Shared {
 
     /// Reads the claim again, and fails if the store has been replaced. Claiming it afresh would be unsafe, because an
     /// empty store might be the mount point of an unmounted volume.
-    fn reload_claim(&self, claim: &Claim) -> anyhow::Result<Claim> {
+    fn reload_claim(&self, claim: &Claim) -> Result<Claim> {
         if let Some(stored) = claim.reload(&self.store)? {
             return Ok(stored);
         }
@@ -260,9 +255,7 @@ impl Shared {
                 if let Entry::Vacant(slot) = shippers.entry(group) {
                     match self.spawn("backup-log", move |shared| shared.ship(group)) {
                         Ok(thread) => drop(slot.insert(thread)),
-                        Err(error) => {
-                            tracing::error!(group, %error, "cannot start the backup of this group")
-                        }
+                        Err(error) => tracing::error!(group, %error, "cannot start the backup of this group"),
                     }
                 }
             }
@@ -320,7 +313,7 @@ impl Shared {
     }
 
     /// Writes the node's head, if the store is claimed and any mark has changed.
-    fn write_head(&self) -> anyhow::Result<()> {
+    fn write_head(&self) -> Result<()> {
         let shipped = lock(&self.shipped).clone();
         let cached = lock(&self.claim).clone();
         let Some((claim, _)) = cached.filter(|_| *lock(&self.published) != shipped) else {
@@ -367,13 +360,12 @@ impl Shared {
         }
     }
 
-    fn read_drill(&self) -> anyhow::Result<()> {
+    fn read_drill(&self) -> Result<()> {
         let started_ms = self.claim()?.started_ms();
         let drill = self.store.get(layout::DRILL)?.map(|it| layout::decode::<BackupDrill>(layout::DRILL, &it));
         let drill_ms = drill.transpose()?.map(|it| it.at_ms);
         lock(&self.observed).drill_ms = drill_ms;
-        let at_ms = drill_ms.unwrap_or(started_ms);
-        self.last_drill_ms.store(at_ms, Ordering::Relaxed);
+        self.last_drill_ms.store(drill_ms.unwrap_or(started_ms), Ordering::Relaxed);
         Ok(())
     }
 
@@ -402,22 +394,23 @@ impl Shared {
         work: impl FnOnce(&Arc<Shared>) + Send + 'static,
     ) -> std::io::Result<JoinHandle<()>> {
         let shared = Arc::clone(self);
-        let thread = thread::Builder::new().name(name.into());
-        thread.spawn(move || work(&shared))
+        thread::Builder::new().name(name.into()).spawn(move || work(&shared))
     }
 }
 
 /// Counts the failures of one thread, and logs them at a limited rate.
 #[derive(Default)]
-pub(crate) struct ErrorLog(Option<Instant>);
+pub(crate) struct ErrorLog {
+    logged_at: Option<Instant>,
+}
 
 impl ErrorLog {
-    pub fn record(&mut self, shared: &Shared, outcome: anyhow::Result<()>) {
+    pub fn record(&mut self, shared: &Shared, outcome: Result<()>) {
         let Err(error) = outcome else { return };
         shared.metrics.failures.inc();
         lock(&shared.observed).failure = Some((format!("{error:#}"), shared.now_ms()));
-        if self.0.is_none_or(|at| at.elapsed() > LOG_INTERVAL) {
-            self.0 = Some(Instant::now());
+        if self.logged_at.is_none_or(|at| at.elapsed() > LOG_INTERVAL) {
+            self.logged_at = Some(Instant::now());
             tracing::error!(why = format!("{error:#}"), "the backup failed");
         }
     }
@@ -427,8 +420,7 @@ fn diverged(store: &Store) -> anyhow::Error {
     anyhow::anyhow!(
         "{store} contains log entries that this cluster does not have, so the backup has \
          stopped. If the cluster runs on older copies of its data, set backup.to to an \
-         empty location. If it has its newest data back, delete `{}` from the backup and \
-         restart the nodes",
+         empty location. If it has its newest data back, delete `{}` from the backup and restart the nodes",
         layout::DIVERGED
     )
 }

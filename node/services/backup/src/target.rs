@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, lchown};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use onsale_api::gap::Gap;
 use onsale_cluster::disk::directory::DirectoryDisk;
 use onsale_cluster::restore::{Contents, write_data_dir};
@@ -22,7 +22,7 @@ const UNFINISHED: &str = "restoring";
 /// The directories that are built there. A node refuses snapshots without a log, so the log is moved last.
 const PARTS: [&str; 3] = [onsale_cluster::uploads::DIRECTORY, "snapshots", "log"];
 
-/// Precedes the time in the name of the directory that has the old data.
+/// The name of the directory for the old data is this prefix and a timestamp.
 pub(crate) const SET_ASIDE: &str = "before-restore-";
 
 /// The file that lists the nodes to promote when they join.
@@ -79,7 +79,7 @@ pub struct Target {
 }
 
 /// Refuses a directory whose restore has not finished.
-pub(crate) fn ensure_complete(dir: &Path) -> anyhow::Result<()> {
+pub(crate) fn ensure_complete(dir: &Path) -> Result<()> {
     ensure!(
         !dir.join(UNFINISHED).exists(),
         "a restore into {} is running or was interrupted. Wait for it, or empty the directory and restore again. \
@@ -90,7 +90,7 @@ pub(crate) fn ensure_complete(dir: &Path) -> anyhow::Result<()> {
 }
 
 impl Target {
-    pub fn begin(dir: &Path) -> anyhow::Result<Target> {
+    pub fn begin(dir: &Path) -> Result<Target> {
         ensure_complete(dir)?;
         let context = || format!("cannot use {}", dir.display());
         let mut builder = fs::DirBuilder::new();
@@ -101,8 +101,7 @@ impl Target {
             // A newly formatted volume contains `lost+found`.
             ensure!(
                 name == "lost+found",
-                "{} is not empty: it contains {name:?}. Nothing was changed. Restore into \
-                 an empty directory",
+                "{} is not empty: it contains {name:?}. Nothing was changed. Restore into an empty directory",
                 dir.display()
             );
         }
@@ -112,7 +111,7 @@ impl Target {
     }
 
     /// Begins in the directory of a stopped node.
-    pub fn replace(dir: &Path) -> anyhow::Result<Target> {
+    pub fn replace(dir: &Path) -> Result<Target> {
         let context = || format!("cannot use {}", dir.display());
         let (log, unfinished) = (dir.join("log"), dir.join(UNFINISHED));
         let lock = match log.exists().then(|| DirectoryDisk::open(&log)).transpose() {
@@ -161,7 +160,7 @@ impl Target {
     }
 
     /// Writes the pictures, which is the first step. Returns a note for each one that is lost.
-    pub(crate) fn write_uploads(&self, store: &Store, map: &Map) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn write_uploads(&self, store: &Store, map: &Map) -> Result<Vec<String>> {
         let unfinished = self.dir.join(UNFINISHED);
         // An interrupted restore may have left parts behind.
         for part in fs::read_dir(&unfinished)? {
@@ -177,7 +176,7 @@ impl Target {
         segment_mib: u64,
         gap: &Gap,
         rejoining: &[NodeId],
-    ) -> anyhow::Result<Option<PathBuf>> {
+    ) -> Result<Option<PathBuf>> {
         let (dir, unfinished) = (&self.dir, self.dir.join(UNFINISHED));
         let log = onsale_cluster::log::Config { segment_bytes: segment_mib << 20, ..Default::default() };
         let components = onsale_cluster::production::production(&unfinished)?;

@@ -7,7 +7,7 @@ use std::fs;
 use std::io::Write as _;
 use std::path::Path;
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
 use onsale_cluster::uploads::{DIRECTORY, file_name};
@@ -21,20 +21,20 @@ use crate::layout::{Damage, REPAIRS, UPLOADS};
 use crate::{Backup, Item, Store};
 
 /// The file of an entry that was backed up within this time cannot have been deleted yet.
-const PROMPT_MS: u64 = 15_000;
+const FILE_LIFETIME_MIN_MS: u64 = 15_000;
 
 pub(crate) fn object_name(id: &str) -> String {
     format!("{UPLOADS}/{id}")
 }
 
 /// Returns the upload IDs that are names of objects in a directory.
-pub fn list(store: &Store, dir: &str) -> anyhow::Result<BTreeSet<String>> {
+pub fn list(store: &Store, dir: &str) -> Result<BTreeSet<String>> {
     let names = store.list(dir)?.into_iter().map(|(name, _)| name);
     Ok(names.filter(|name| is_id(name)).collect())
 }
 
 /// Returns a verified picture. The error is a `Damage` if it is missing or wrong.
-pub fn read(store: &Store, upload: &PutUpload) -> anyhow::Result<Bytes> {
+pub fn read(store: &Store, upload: &PutUpload) -> Result<Bytes> {
     let name = object_name(&upload.id);
     let content = store.get(&name)?.ok_or_else(|| Damage::new(&name, "it is missing"))?;
     ensure!(is_intact(upload, &content), Damage::new(&name, "it does not match its hash"));
@@ -60,7 +60,7 @@ struct Listed {
 }
 
 impl Listed {
-    fn read(backup: &Backup) -> anyhow::Result<Listed> {
+    fn read(backup: &Backup) -> Result<Listed> {
         let (mut listed, mut end) = (Listed::default(), 0);
         for start in backup.history(ROOT_GROUP)?.starts() {
             // A snapshot adds nothing unless entries before it are missing.
@@ -87,7 +87,7 @@ impl Listed {
 
     fn add(&mut self, entry: &Committed, written_ms: u64) {
         for upload in added_by(entry) {
-            if written_ms.abs_diff(crate::entries::stamp_ms(entry)) < PROMPT_MS {
+            if written_ms.abs_diff(crate::entries::stamp_ms(entry)) < FILE_LIFETIME_MIN_MS {
                 self.expected.insert(upload.id.clone());
             }
             self.uploads.insert(upload.id.clone(), upload);
@@ -96,7 +96,7 @@ impl Listed {
 }
 
 /// Describes each picture that is damaged or missing.
-pub fn verify(backup: &Backup) -> anyhow::Result<Vec<String>> {
+pub fn verify(backup: &Backup) -> Result<Vec<String>> {
     let (listed, mut damaged) = (Listed::read(backup)?, Vec::new());
     if listed.uploads.is_empty() {
         return Ok(damaged);
@@ -113,7 +113,7 @@ pub fn verify(backup: &Backup) -> anyhow::Result<Vec<String>> {
 }
 
 /// Asks the cluster to write the pictures again that `verify` has described.
-pub(crate) fn request_repairs(store: &Store, descriptions: &[String]) -> anyhow::Result<()> {
+pub(crate) fn request_repairs(store: &Store, descriptions: &[String]) -> Result<()> {
     for description in descriptions {
         let name = description.split(' ').next().unwrap_or_default();
         if let Some((UPLOADS, id)) = name.split_once('/') {
@@ -124,7 +124,7 @@ pub(crate) fn request_repairs(store: &Store, descriptions: &[String]) -> anyhow:
 }
 
 /// Deletes the pictures that are neither current nor listed by a restore point, and returns their number.
-pub(crate) fn prune(store: &Store, is_current: impl Fn(&str) -> bool) -> anyhow::Result<usize> {
+pub(crate) fn prune(store: &Store, is_current: impl Fn(&str) -> bool) -> Result<usize> {
     let mut unused = list(store, UPLOADS)?;
     unused.retain(|id| !is_current(id));
     if unused.is_empty() {
@@ -138,7 +138,7 @@ pub(crate) fn prune(store: &Store, is_current: impl Fn(&str) -> bool) -> anyhow:
 
 /// Writes the map's pictures into the data directory `new`, and returns a note for each one that is lost. If the backup
 /// lacks one, it is taken from the data directory `old`.
-pub fn restore(store: &Store, map: &Map, old: &Path, new: &Path) -> anyhow::Result<Vec<String>> {
+pub fn restore(store: &Store, map: &Map, old: &Path, new: &Path) -> Result<Vec<String>> {
     let (old, new, mut notes) = (old.join(DIRECTORY), new.join(DIRECTORY), Vec::new());
     fs::create_dir(&new)?;
     for upload in map.uploads.files().filter(|upload| is_id(&upload.id)) {

@@ -9,7 +9,6 @@ use onsale_map::GroupId;
 use crate::playback::Playback;
 use crate::{Backup, ReplayStart, Span, format_time};
 
-/// The result of verifying a backup.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
     pub groups: usize,
@@ -67,13 +66,12 @@ async fn verify_group(backup: &Backup, group: GroupId, verdict: &mut Verdict) ->
         if let Some(expected) = expected.take() {
             ensure!(
                 playback.digest().await? == expected,
-                "group {group}: the snapshot at entry {} does not match the state replayed \
-                 from the log",
+                "group {group}: the snapshot at entry {} does not match the state replayed from the log",
                 playback.index
             );
             verdict.digests += 1;
         }
-        playback.play(|_, _| false, |_| ()).await?; // Replays the whole segment.
+        playback.play_to_end().await?;
         verdict.snapshots += u64::from(start.base.is_some());
         verdict.entries += playback.entries;
         verdict.digests += playback.digests;
@@ -98,8 +96,7 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} groups, {} snapshots and {} entries replayed; {} digests match the \
-             cluster's",
+            "{} groups, {} snapshots and {} entries replayed; {} digests match the cluster's",
             self.groups, self.snapshots, self.entries, self.digests
         )?;
         for span in &self.spans {

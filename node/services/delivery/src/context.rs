@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::SaleId;
 use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
 use onsale_engine::performance::{Performance, calendar_id};
@@ -34,7 +35,7 @@ pub struct Season {
 }
 
 pub struct RenderContext {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// How many times the test sale has been reset.
     pub resets: u32,
     pub test_mode: bool,
@@ -59,8 +60,7 @@ impl Resources {
 
     /// Returns the organiser as the head and the foot of an email show it.
     pub fn organiser(&self, profile: &Profile, tag: &str, with_logo: bool) -> onsale_post::Organiser {
-        let logo = profile.logo.as_ref();
-        let logo = logo.filter(|_| with_logo).map(|logo| {
+        let logo = profile.logo.as_ref().filter(|_| with_logo).map(|logo| {
             let upright = self.printer.upright_logo(&logo.content);
             let (media_type, content, width, height) = match &upright {
                 Some((png, width, height)) => ("image/png", &png[..], *width, *height),
@@ -113,7 +113,7 @@ impl RenderContext {
         facts: SaleFacts,
         map: Arc<SeatMap>,
     ) -> RenderContext {
-        let (event_id, secret) = (event.sale_id, facts.secret.unwrap_or_default());
+        let (event_id, secret) = (SaleId(event.sale_id), facts.secret.unwrap_or_default());
         RenderContext {
             event_id,
             resets: facts.resets,
@@ -128,14 +128,14 @@ impl RenderContext {
                 name: event.details.season.clone(),
                 events: onsale_engine::season::events(cluster, event, &event.details.season)
                     .iter()
-                    .filter_map(|it| Performance::in_map(cluster, it.sale_id))
+                    .filter_map(|it| Performance::in_map(cluster, SaleId(it.sale_id)))
                     .collect(),
             },
             resources: Arc::clone(resources),
         }
     }
 
-    /// Reads the logo's file, which blocks. Tickets are sent without a logo that is being repaired.
+    /// Blocks in [`load_logo`].
     pub fn with_logo(mut self, cluster: Option<&onsale_cluster::Cluster>) -> RenderContext {
         load_logo(&mut self.profile, cluster);
         self

@@ -1,5 +1,4 @@
-//! Delivers notifications for the outbox workers of the sales that this node leads. A *destination* is a webhook
-//! endpoint, email server or SMS service.
+//! Delivers notifications for the outbox workers of the sales that this node leads.
 //!
 //! ```text
 //! Dispatcher ─► Session (one event, one destination) ─┬─ Queue        what to send next
@@ -28,7 +27,7 @@ use async_trait::async_trait;
 use onsale_actors::SaleHandle;
 use onsale_actors::outbox_worker::{DeliveryRound, Destinations};
 use onsale_auth::breaker::{Breakers, Kind};
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::{Attempts, OutboxCursor};
 use onsale_engine::routing::{ClusterRouter, Router as _};
@@ -117,8 +116,7 @@ impl Dispatcher {
         let destinations = opened.into_iter().map(|(config, adapter)| {
             let name = config.name.clone();
             let breaker = breakers.get_or_create(Kind::Post, &name);
-            let destination = Destination::new(config, adapter, breaker, metrics.clone());
-            (name, Arc::new(destination))
+            (name, Arc::new(Destination::new(config, adapter, breaker, metrics.clone())))
         });
         let mut defaults = config.destinations.clone();
         defaults.retain(|it| it.carries == PayloadKind::Email && it.partner.is_empty());
@@ -183,12 +181,11 @@ impl Dispatcher {
         let (mut shared, mut missing) = (None, Ok(None));
         for name in listed {
             match self.destination(name, organiser) {
-                Ok(it) if it.config.carries != PayloadKind::Email => {}
-                Ok(it) if !serves(&it.config, organiser) => {}
-                Ok(it) => match partner_of(map, &it.config).map_err(|it| it.to_string())? {
-                    Some(only) if only == partner => return Ok(Some(it)),
+                Ok(route) if route.config.carries != PayloadKind::Email || !serves(&route.config, organiser) => {}
+                Ok(route) => match partner_of(map, &route.config).map_err(|error| error.to_string())? {
+                    Some(only) if only == partner => return Ok(Some(route)),
                     Some(_) => {}
-                    None => shared = shared.or(Some(it)),
+                    None => shared = shared.or(Some(route)),
                 },
                 Err(reason) => missing = Err(reason.prefixed(name)),
             }
@@ -230,11 +227,10 @@ impl Dispatcher {
     fn configured_email<'a>(&'a self, organiser: &str, current: &'a str) -> &'a str {
         let usable = self.defaults.iter().filter(|it| serves(it, organiser));
         // Keep the current destination if it is still usable, or else take the preferred one.
-        let best = usable.min_by_key(|it| it.name != current);
-        best.map_or(current, |it| &it.name)
+        usable.min_by_key(|it| it.name != current).map_or(current, |it| &it.name)
     }
 
-    pub fn last_error(&self, name: &str, event_id: u64) -> String {
+    pub fn last_error(&self, name: &str, event_id: SaleId) -> String {
         match self.destination(name, &self.organiser(event_id).unwrap_or_default()) {
             Ok(destination) => destination.last_error(),
             Err(_) if name == NO_SERVER => String::new(),
@@ -242,15 +238,15 @@ impl Dispatcher {
         }
     }
 
-    fn organiser(&self, event_id: u64) -> Option<String> {
+    fn organiser(&self, event_id: SaleId) -> Option<String> {
         let map = self.router.upgrade()?.map()?;
-        Some(map.sales.get(&event_id)?.organiser.clone())
+        Some(map.sales.get(&event_id.0)?.organiser.clone())
     }
 
     /// Returns the command that switches an event's default email to a new server, or that skips its pending emails if
     /// there is no server. The first server gets the recent ones that were skipped.
     async fn redirect(&self, sale: &SaleHandle, from: &OutboxCursor) -> Option<Service> {
-        let organiser = self.organiser(sale.id().0)?;
+        let organiser = self.organiser(sale.id())?;
         if self.default_email(&organiser, &from.destination) == NO_SERVER {
             // Wait, so that one log entry skips all the emails that arrive meanwhile.
             tokio::time::sleep(RECORD_EVERY).await;
@@ -277,7 +273,7 @@ impl Destinations for Dispatcher {
     /// Sends a sale's outbox to one destination, starting at `from`. Returns the commands that the outbox worker must
     /// record, or a failure after which it retries.
     async fn deliver(&self, sale: &SaleHandle, from: OutboxCursor) -> DeliveryRound {
-        let event_id = sale.id().0;
+        let event_id = sale.id();
         let current_server = || self.stored_server(&self.organiser(event_id)?);
         let initial_server = current_server();
         if let Some(record) = self.redirect(sale, &from).await {
@@ -285,27 +281,26 @@ impl Destinations for Dispatcher {
         }
         let organiser = self.organiser(event_id).unwrap_or_default();
         let failure = DeliveryRound { records: Vec::new(), failed: Some(Duration::ZERO) };
-        if let Ok(destination) = self.destination(&from.destination, &organiser) {
-            let is_smtp =
-                destination.config.carries == PayloadKind::Email && !destination::is_webhook(&destination.config);
-            let stopping = is_smtp.then(|| self.stopping.subscribe());
-            let is_stopping = || stopping.as_ref().is_some_and(|it| *it.borrow());
-            // An email session ends when the node stops, or the organiser's server settings change.
-            let is_outdated = || {
-                if is_stopping() {
-                    destination.close();
-                    return true;
-                }
-                destination.config.carries == PayloadKind::Email && current_server() != initial_server
-            };
+        let Ok(destination) = self.destination(&from.destination, &organiser) else { return failure };
+        let is_email = destination.config.carries == PayloadKind::Email;
+        let is_smtp = is_email && !destination::is_webhook(&destination.config);
+        let stopping = is_smtp.then(|| self.stopping.subscribe());
+        let is_stopping = || stopping.as_ref().is_some_and(|it| *it.borrow());
+        // An email session ends when the node stops, or the organiser's server settings change.
+        let is_outdated = || {
             if is_stopping() {
-                return failure;
+                destination.close();
+                return true;
             }
-            match Session::run(self, &destination, sale, &from, is_outdated).await {
-                Ok(()) => return DeliveryRound::default(),
-                Err(error) => destination.record_error(event_id, error.to_string()),
-            }
+            is_email && current_server() != initial_server
+        };
+        if is_stopping() {
+            return failure;
         }
-        failure
+        if let Err(error) = Session::run(self, &destination, sale, &from, is_outdated).await {
+            destination.record_error(event_id, error.to_string());
+            return failure;
+        }
+        DeliveryRound::default()
     }
 }

@@ -1,4 +1,4 @@
-//! Writes the PDF of a filed document. It reads nothing but that document and its customer.
+//! Writes the PDF of a filed invoice, receipt or credit note. It reads nothing but that document and its customer.
 
 use onsale_api::privacy::Person;
 use onsale_api::time_zone::Zone;
@@ -39,8 +39,8 @@ impl Writer<'_> {
         ];
         let facts = facts.into_iter().filter(|(_, value)| !value.is_empty());
         let mut totals = Vec::new();
-        for (rate_ppm, it) in amounts.by_rate() {
-            for (key, amount) in [("net", it.gross - it.tax), ("tax", it.tax)] {
+        for (rate_ppm, sum) in amounts.by_rate() {
+            for (key, amount) in [("net", sum.gross - sum.tax), ("tax", sum.tax)] {
                 totals.push((format!("{} ({})", self.text(key), self.percent(rate_ppm)), self.money(amount)));
             }
         }
@@ -99,7 +99,8 @@ impl Writer<'_> {
             ("paid", !is_advance && !is_credit_note),
             ("pay_with_basket", is_advance && transfer.is_none()),
         ];
-        let mut notes = Vec::from_iter(sentences.into_iter().filter(|it| it.1).map(|(key, _)| self.text(key)));
+        let mut notes =
+            Vec::from_iter(sentences.into_iter().filter(|(_, shown)| *shown).map(|(key, _)| self.text(key)));
         if !heading.zero_rate_reason.is_empty() {
             notes.push(self.language.labelled(&format!("{} 0%", self.text("tax")), &heading.zero_rate_reason));
         }
@@ -138,8 +139,7 @@ impl Writer<'_> {
 
     fn date(&self, at_ms: u64) -> String {
         let zone = Zone::find(&self.document.heading.time_zone).unwrap_or_default();
-        let at = zone.civil(at_ms as i64);
-        self.language.locale().date(DateStyle::Date, at)
+        self.language.locale().date(DateStyle::Date, zone.civil(at_ms as i64))
     }
 
     fn percent(&self, rate_ppm: u32) -> String {

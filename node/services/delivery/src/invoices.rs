@@ -1,4 +1,4 @@
-//! Writes the payloads of invoices and credit notes from the documents that the sale has stored.
+//! Writes the webhook payloads of invoices and credit notes from the documents that the sale has stored.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
 use onsale_domain::money::invoicing::issue::IssuedInvoice;
-use onsale_domain::money::invoicing::{Document, InvoiceItem, InvoiceKind, InvoiceLine, Seller};
+use onsale_domain::money::invoicing::{Document, InvoiceItem, InvoiceKind, InvoiceLine};
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::sale::after_sale::Reversal;
 use onsale_engine::performance::Performance;
@@ -20,6 +20,7 @@ use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::TicketId;
 use serde_json::{Value, json};
 
+use crate::context::RenderContext;
 use crate::order_details::WholeOrder;
 use crate::reversals;
 
@@ -37,15 +38,6 @@ pub struct InvoiceDraft {
     all_filed: Vec<Arc<Document>>,
     filed: Option<Arc<Document>>,
     filed_reference: Option<Arc<Document>>,
-}
-
-/// The details of an invoice that the sale does not store.
-pub struct EventFacts<'a> {
-    pub event_id: u64,
-    pub map: &'a SeatMap,
-    pub performance: &'a Performance,
-    /// For a document that is not filed yet.
-    pub seller: Seller,
 }
 
 /// Describes an event to a printer or an invoicing service. Times have the venue's offset.
@@ -93,9 +85,9 @@ impl InvoiceDraft {
         if self.issued.document.is_credit_note() { "invoice.credited" } else { "invoice.requested" }
     }
 
-    pub fn data(&self, to: &Person, event: &EventFacts<'_>) -> Value {
+    pub fn data(&self, to: &Person, context: &RenderContext) -> Value {
         let document = &self.issued.document;
-        let mut data = self.stored.with_reference(self.order_json(event.map));
+        let mut data = self.stored.with_reference(self.order_json(&context.map));
         match &document.kind {
             InvoiceKind::Credit { reversal } if self.issued.number.is_none() => {
                 // A credit note without a number was stored by an earlier release, which did not record where a refund
@@ -112,29 +104,32 @@ impl InvoiceDraft {
         if let Some(credit) = data["credit"].as_i64() {
             data["amount"] = (document.amounts.total() - credit).into();
         }
-        data["event_id"] = event.event_id.into();
-        data["event"] = event_json(event.performance, &to.language);
-        let Seller { name, address, vat_number } = self.filed.as_ref().map_or(&event.seller, |it| &it.heading.seller);
+        data["event_id"] = context.event_id.0.into();
+        data["event"] = event_json(&context.performance, &to.language);
+        let (name, address, vat_number) = match self.filed.as_ref().map(|it| &it.heading.seller) {
+            Some(seller) => (&seller.name, &seller.address, &seller.vat_number),
+            None => (&context.profile.name, &context.profile.address, &context.profile.vat_number),
+        };
         data["seller"] = json!({ "name": name, "address": address, "vat_number": vat_number });
         data["name"] = json!(to.name);
         data["to"] = json!(to.invoice_to);
         data["vat_number"] = json!(to.vat_number);
         data["is_erased"] = self.customer.is_none().into();
-        data["document"] = self.document_json(event);
+        data["document"] = self.document_json(context);
         data
     }
 
-    fn document_json(&self, event: &EventFacts<'_>) -> Value {
+    fn document_json(&self, context: &RenderContext) -> Value {
         let IssuedInvoice { order, number, refers_to, document, .. } = &self.issued;
         // The ID includes the event, because the parts of a season ticket share their order ID.
-        let id = |number: usize| format!("{}-{}-{}", event.event_id, id_text(order.0), number + 1);
-        let (zone, amounts) = (&event.performance.zone, &document.amounts);
+        let id = |number: usize| format!("{}-{}-{}", context.event_id, id_text(order.0), number + 1);
+        let (zone, amounts) = (&context.performance.zone, &document.amounts);
         let taxes = amounts.by_rate().into_iter().map(
             |(rate_ppm, it)| json!({ "tax_ppm": rate_ppm, "net": it.gross - it.tax, "tax": it.tax, "total": it.gross }),
         );
         let is_refund = matches!(document.kind, InvoiceKind::Credit { .. });
         let lines = amounts.lines.iter().filter_map(|line| {
-            let (kind, description) = self.describe(line, is_refund, event.map)?;
+            let (kind, description) = self.describe(line, is_refund, &context.map)?;
             Some(json!({
                 "kind": kind,
                 "description": description,
@@ -213,9 +208,7 @@ impl InvoiceDraft {
         };
         // `place` is the ticket's index in the order. The ticket may have been returned since the document was issued,
         // and then has no current holder or scans.
-        let tickets = &self.stored.tickets;
-        let found = tickets.iter().find(|it| it.ticket.number.place == place);
-        let current = found.map(|it| &it.listed);
+        let current = self.stored.tickets.iter().find(|it| it.ticket.number.place == place).map(|it| &it.listed);
         Some(json!({
             "number": TicketId::short(TicketNumber { order: self.order_number, place }),
             "ticket_type": self.type_id(kind).unwrap_or_default(),
@@ -233,8 +226,7 @@ impl InvoiceDraft {
         Some(match line.item {
             InvoiceItem::Ticket { kind, section, seat, last_section, .. } => {
                 let place = ticket_seat_name(map, SeatRef { section, seat }, last_section);
-                let type_id = self.type_id(kind);
-                let kind = type_id.map(|id| format!(" ({id})")).unwrap_or_default();
+                let kind = self.type_id(kind).map(|id| format!(" ({id})")).unwrap_or_default();
                 ("ticket", format!("Ticket{kind}, {place}"))
             }
             InvoiceItem::Fee { index } => {

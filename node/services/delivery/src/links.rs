@@ -3,7 +3,7 @@
 //! A contact stores the link that was valid at the time of purchase, but the shop's URL or secret may have changed
 //! since. Shops that run as separate instances announce theirs to the cluster.
 
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_log::peer::v1::RelayShopRequest as Announced;
@@ -27,7 +27,7 @@ type Renew = fn(&str, &[Vec<u8>], Option<LinkTarget>) -> Option<String>;
 /// The order or ticket to which the link gives access.
 #[derive(Clone, Copy, Default)]
 pub struct LinkTarget {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: Option<[u8; 16]>,
     pub email_changes: u32,
     /// The ticket, counted from 1, if the message goes to the recipient of a gift instead of the buyer.
@@ -40,8 +40,8 @@ impl OwnShop {
         let map = router.map()?;
         // The third slash ends the origin, as in `https://host/path`.
         let (origin, path) = stored.split_at(stored.match_indices('/').nth(2)?.0);
-        let announced = router.shops()?.of(partner, &map.sales.get(&target.event_id)?.organiser);
-        let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
+        let announced = router.shops()?.of(partner, &map.sales.get(&target.event_id.0)?.organiser);
+        let own_url = self.url_for(&map, partner);
         let origin = current_origin(origin, own_url, &announced);
         // Use the secrets of the shop at that origin: a separate instance's, or else those of this node's shop, which
         // are derived from the master key unless they are configured.
@@ -66,15 +66,16 @@ impl OwnShop {
     /// Returns the origin that now serves the buyers of a stored one.
     pub fn origin(&self, router: &ClusterRouter, stored: &str, partner: PartnerId, organiser: &str) -> Option<String> {
         let (map, announced) = (router.map()?, router.shops()?.of(partner, organiser));
-        let own_url = (self.partner(&map) == Some(partner.0)).then_some(self.url.as_str());
-        Some(current_origin(stored, own_url, &announced).to_owned())
+        Some(current_origin(stored, self.url_for(&map, partner), &announced).to_owned())
     }
 
-    fn partner(&self, map: &Map) -> Option<u32> {
-        match onsale_auth::key::parse(&self.api_key) {
-            Some(key) => Some(map.keys.get(key.key_id)?.partner),
-            None => Some(ID.into()),
-        }
+    /// Returns the shop's URL, if it sells as this partner.
+    fn url_for(&self, map: &Map, partner: PartnerId) -> Option<&str> {
+        let own_partner = match onsale_auth::key::parse(&self.api_key) {
+            Some(key) => map.keys.get(key.key_id)?.partner,
+            None => u32::from(ID),
+        };
+        (own_partner == partner.0).then_some(self.url.as_str())
     }
 }
 

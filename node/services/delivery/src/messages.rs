@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use onsale_api::ledger;
 use onsale_api::privacy::Person;
-use onsale_api::text::id_text;
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::orders::basket_part::Basket;
 use onsale_domain::orders::outbox::{OutboxEntry, OutboxTopic};
+use onsale_domain::orders::season_part::SeasonStatus;
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::sale::after_sale::{EventStatus, Reversal};
 use onsale_engine::privacy::Decryptor;
@@ -18,7 +19,7 @@ use onsale_post::{DestinationConfig, Notification, PayloadKind};
 use serde_json::{Value, json};
 
 use crate::context::RenderContext;
-use crate::invoices::{EventFacts, InvoiceDraft, event_json};
+use crate::invoices::{InvoiceDraft, event_json};
 use crate::links::{LinkTarget, OwnShop};
 use crate::message_id::fingerprint;
 use crate::notices::Format;
@@ -35,7 +36,7 @@ pub struct Draft {
     entry: OutboxEntry,
     order: Option<OrderId>,
     subject: Subject,
-    /// With the part of its refund that a counter pays in place of the order's partner.
+    /// The reversal that is reported, and the part of its refund that a counter pays in place of the order's partner.
     reversal: Option<(Reversal, i64)>,
     /// Set for an email that confirms a whole basket, or concerns its payment.
     pub basket: Option<Arc<Basket>>,
@@ -81,10 +82,8 @@ impl Draft {
             }
             (PayloadKind::Paper, OutboxTopic::Addressed { paper: true, .. }) => {
                 Subject::Paper(read_order().filter(|stored| {
-                    let contact = stored.contact.as_ref();
-                    // The contact is encrypted, but a field's search tag is 0 if the field is empty. Paper tickets need
-                    // a postal address.
-                    contact.is_some_and(|contact| contact.tags.paper_to != 0)
+                    // Paper tickets need a postal address. An empty field of the encrypted contact has the tag 0.
+                    stored.contact.as_ref().is_some_and(|contact| contact.tags.paper_to != 0)
                         && stored.tickets.iter().any(|ticket| ticket.is_printable())
                 })?)
             }
@@ -127,7 +126,7 @@ impl Draft {
                 }
                 let (partner, contact) = recipient(sale, entry, order)?;
                 let address_tag = if payload_kind == PayloadKind::Sms { contact.tags.phone } else { contact.tags.mail };
-                // A tag of 0 means that the contact has no such address.
+                // A missing address has the tag 0.
                 if address_tag == 0 || !is_allowed(partner) {
                     return None;
                 }
@@ -135,8 +134,7 @@ impl Draft {
                 if payload_kind == PayloadKind::Sms && facts.occasion.email_only_kind().is_some() {
                     return None;
                 }
-                let target = link_target(sale, entry, order);
-                Subject::Notice(facts, Arc::clone(contact), partner, target)
+                Subject::Notice(facts, Arc::clone(contact), partner, link_target(sale, entry, order))
             }
         };
         let purchase = match (payload_kind, topic) {
@@ -186,7 +184,7 @@ impl Draft {
         })
     }
 
-    /// Writes the content of an email. See `render`.
+    /// Blocks like `render`.
     pub fn notice(&self, context: &RenderContext, with_files: bool) -> Option<onsale_post::Notice> {
         let Subject::Notice(facts, ..) = &self.subject else {
             return None;
@@ -213,7 +211,7 @@ impl Draft {
     }
 
     /// Renews the link in the decrypted contact, if it leads to Onsale's own shop.
-    pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: u64) {
+    pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: SaleId) {
         if let (Some(shop), &Subject::Notice(_, _, partner, target)) = (shop, &self.subject) {
             let target = LinkTarget { event_id, ..target };
             if let Some(link) = shop.link(router, &self.to.order_url, partner, target) {
@@ -260,13 +258,13 @@ impl Draft {
                 stored.with_reference(json!(stored.details(context.event_id, &context.map, None)))
             }
             Subject::Paper(stored) => paper(stored, context, contact),
-            Subject::Invoice(invoice) => invoice.data(contact, &invoice_facts(context)),
+            Subject::Invoice(invoice) => invoice.data(contact, context),
             Subject::Notice(facts, ..) => {
                 let content = notice.insert(notices::write(facts, context, contact, format_for(destination)));
                 json!({ "name": content.name, "to": content.to })
             }
         };
-        data["event_id"] = context.event_id.into();
+        data["event_id"] = context.event_id.0.into();
         if let OutboxTopic::Returned { amount, credit } = self.entry.topic
             && destination.carries != PayloadKind::Invoices
         {
@@ -328,9 +326,8 @@ impl Draft {
 
 /// Returns whether the first event of a season ticket sends this message for all of its events.
 fn is_sent_by_first_event(sale: &Sale, order: OrderId, entry: OutboxEntry) -> bool {
-    let is_later_part = sale.season(order).is_some_and(|season| {
-        !season.is_coordinator() && season.standing != onsale_domain::orders::season_part::SeasonStatus::Unsold
-    });
+    let is_later_part =
+        sale.season(order).is_some_and(|it| !it.is_coordinator() && it.standing != SeasonStatus::Unsold);
     is_later_part
         && match entry.topic {
             OutboxTopic::HolderNamed { .. } => true,
@@ -387,7 +384,7 @@ pub(crate) fn format_for(destination: &DestinationConfig) -> Format {
 /// Returns a ledger posting. A partner gets only the legs of its own account.
 fn posting(sale: &Sale, number: u32, only_partner: Option<PartnerId>) -> Option<Value> {
     let mut posting = ledger::posting(sale.ledger(), number)?;
-    posting.at = onsale_api::timestamp::format(sale.date_of(sale.ledger().posting(number)?.at_ms) as i64);
+    posting.at = time_text(sale.date_of(sale.ledger().posting(number)?.at_ms));
     if let Some(partner) = only_partner {
         let account = format!("partner:{}", partner.0);
         posting.legs.retain(|leg| leg.account == account);
@@ -404,18 +401,4 @@ fn paper(stored: &WholeOrder, context: &RenderContext, contact: &Person) -> Valu
         data["tickets"][index]["seat"] = context.seat_label(&item.ticket, &contact.language).into();
     }
     data
-}
-
-fn invoice_facts(context: &RenderContext) -> EventFacts<'_> {
-    let profile = &context.profile;
-    EventFacts {
-        event_id: context.event_id,
-        map: &context.map,
-        performance: &context.performance,
-        seller: onsale_domain::money::invoicing::Seller {
-            name: profile.name.clone(),
-            address: profile.address.clone(),
-            vat_number: profile.vat_number.clone(),
-        },
-    }
 }

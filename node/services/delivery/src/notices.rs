@@ -131,9 +131,9 @@ impl Writer<'_> {
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
                     && let NoticeKind::Reversal { refunds, .. } = &mut about
-                    && let Some(part) = refunds.iter_mut().find(|it| it.0 == RefundMethod::Provider)
+                    && let Some((method, _)) = refunds.iter_mut().find(|(method, _)| *method == RefundMethod::Provider)
                 {
-                    part.0 = RefundMethod::BankTransfer;
+                    *method = RefundMethod::BankTransfer;
                 }
                 about
             }
@@ -165,7 +165,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns an email that consists of one table of the language files.
+    /// Returns an email whose whole text the language files have under the name `occasion`.
     fn phrased(&self, occasion: &'static str, values: &[(&'static str, &str)]) -> NoticeKind {
         let event = ("event", self.context.performance.title(self.tag));
         let values = values.iter().copied().chain([event]);
@@ -189,9 +189,7 @@ impl Writer<'_> {
             .map(|seats| format!("{} × {}", seats.len(), self.translated_section(seats[0].0)));
         let tickets = Vec::from_iter(tickets).join("; ");
         let sentences = refunds.iter().map(|(method, amount)| {
-            let event = ("event", performance.title(self.tag));
-            let values = [event, ("amount", amount.as_str())];
-            self.language.fill(method.phrase(), &values)
+            self.language.fill(method.phrase(), &[("event", performance.title(self.tag)), ("amount", amount.as_str())])
         });
         let email = self.phrased("section_cancelled", &[("tickets", &tickets)]);
         (email, sentences.collect())
@@ -226,11 +224,9 @@ impl Writer<'_> {
     }
 
     fn moved(&self) -> NoticeKind {
-        let date = self.first_start_ms().map(|at_ms| self.time(at_ms));
-        let date = date.unwrap_or_default();
+        let date = self.first_start_ms().map(|at_ms| self.time(at_ms)).unwrap_or_default();
         let venue = &self.context.performance.venue;
-        let purchase = self.facts.purchase.as_ref();
-        let until_ms = purchase.and_then(|purchase| purchase.refund_until_ms);
+        let until_ms = self.facts.purchase.as_ref().and_then(|purchase| purchase.refund_until_ms);
         NoticeKind::Moved {
             to: match self.change() {
                 EventChange::Venue => self.language.list(&[venue, &self.context.performance.address]),
@@ -273,8 +269,7 @@ impl Writer<'_> {
                 remarks.push(language.fill(key, &[("count", &reversal.tickets.to_string())]));
             }
             if (1..=NoticeTicket::SHOWN_MAX).contains(&facts.tickets.len()) {
-                let tickets = facts.tickets.iter();
-                let names = Vec::from_iter(tickets.map(|it| self.ticket_name(it.ticket.number)));
+                let names = Vec::from_iter(facts.tickets.iter().map(|it| self.ticket_name(it.ticket.number)));
                 remarks.push(language.fill("remark.remaining", &[("tickets", &names.join("; "))]));
             }
         }
@@ -292,9 +287,6 @@ impl Writer<'_> {
             let key = if purchase.is_some() { "remark.giver_refund" } else { "remark.recipient_refund" };
             remarks.push(language.fill(key, &[("time", &self.time(until_ms))]));
         }
-        let is_waiting = facts.group == Some(GroupStage::Waiting);
-        // `LetGo` means that a group booking was not completed.
-        let has_failed = facts.group == Some(GroupStage::LetGo);
         let has_hidden = purchase.is_some_and(|it| it.has_hidden_tickets);
         let is_refunded = *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
         let updates_calendar = is_moved && self.format == Format::Email && !self.visits().is_empty();
@@ -303,8 +295,8 @@ impl Writer<'_> {
             ("remark.new_seats", has_new_seats),
             ("remark.test_mode", self.context.test_mode),
             ("remark.rotating_only", has_codes && facts.is_rotating_only),
-            ("remark.group_waiting", has_codes && is_waiting),
-            ("remark.group_failed", has_failed),
+            ("remark.group_waiting", has_codes && facts.group == Some(GroupStage::Waiting)),
+            ("remark.group_failed", facts.group == Some(GroupStage::LetGo)),
             ("remark.not_shown", has_hidden),
             ("remark.refund_follows", is_refunded),
             ("remark.calendar", updates_calendar),
@@ -325,8 +317,7 @@ impl Writer<'_> {
     }
 
     fn order_number(&self) -> String {
-        let purchase = self.facts.purchase.as_ref();
-        purchase.map(|purchase| (u64::from(purchase.number) + 1).to_string()).unwrap_or_default()
+        self.facts.purchase.as_ref().map(|purchase| (u64::from(purchase.number) + 1).to_string()).unwrap_or_default()
     }
 
     /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
@@ -339,7 +330,7 @@ impl Writer<'_> {
         match sections.get(usize::from(item.ticket.place.section)) {
             // A section without rows is a standing area, whose tickets all have the same label.
             Some(section) if !section.rows.is_empty() => seat,
-            // The reader may have given the ticket away, and must not learn its new letters.
+            // The reader may have given the ticket away, and must not learn the new check letters of its number.
             _ if item.ticket.generation > 0 => self.language.list(&[seat, TicketId::short(number)]),
             _ => {
                 let (event_id, order) = (self.context.event_id, item.ticket.order);

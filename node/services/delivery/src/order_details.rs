@@ -4,10 +4,9 @@
 use std::sync::Arc;
 
 use onsale_api::prices::price_message;
-use onsale_api::responses::{CaseReceipt, CaseReversal, CaseTicket, NamedAmount};
-use onsale_api::text::id_text;
-use onsale_api::{responses, timestamp};
-use onsale_core::ids::{OrderId, SeatRef};
+use onsale_api::responses::{self, CaseReceipt, CaseReversal, CaseTicket, NamedAmount};
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{OrderId, SaleId, SeatRef};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::Ticket;
@@ -60,7 +59,7 @@ pub struct WholeTicket {
 }
 
 impl WholeTicket {
-    pub fn typed_number(&self, event_id: u64) -> String {
+    pub fn typed_number(&self, event_id: SaleId) -> String {
         let Ticket { number, order, .. } = self.ticket;
         TicketId::current_number(event_id, number, order, self.number_ending)
     }
@@ -86,8 +85,7 @@ impl WholeOrder {
 
     pub fn of(sale: &Sale, id: OrderId) -> Option<WholeOrder> {
         let order = sale.order(id)?;
-        let tickets = sale.tickets(id).unwrap_or_default();
-        let tickets = tickets.into_iter().map(|ticket| WholeTicket {
+        let tickets = sale.tickets(id).unwrap_or_default().into_iter().map(|ticket| WholeTicket {
             ticket,
             listed: Listed::of(sale, &ticket),
             season_code: sale.shown_season_code(&ticket),
@@ -132,7 +130,7 @@ impl WholeOrder {
             let note = decryptor.decrypt(note.as_ref())?.note;
             let places = reversal.seats.iter().map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
             Ok::<_, Rejection>(CaseReversal {
-                at: timestamp::format(reversal.at_ms as i64),
+                at: time_text(reversal.at_ms),
                 reason: reason_name(reversal.reason).into(),
                 note,
                 places: places.collect(),
@@ -143,11 +141,10 @@ impl WholeOrder {
     }
 
     /// Returns the order without its reversals and the buyer's addresses. With a key, it includes the barcodes.
-    pub fn details(&self, event_id: u64, map: &SeatMap, key: Option<&EventKey>) -> responses::Case {
+    pub fn details(&self, event_id: SaleId, map: &SeatMap, key: Option<&EventKey>) -> responses::Case {
         let WholeOrder { order, after_sale: record, .. } = self;
         let priced = self.priced.as_ref();
-        let price = priced.map(|priced| price_message(priced, order.channel));
-        let price = price.unwrap_or_default();
+        let price = priced.map(|priced| price_message(priced, order.channel)).unwrap_or_default();
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
             let kind = priced.and_then(|it| it.price_list.list.types.get(usize::from(item.ticket.kind?)));
             CaseTicket {
@@ -163,8 +160,8 @@ impl WholeOrder {
                 code: key.filter(|_| item.is_printable()).map(|key| item.code(key)),
             }
         });
-        let (fees, receipts) = (price.fees.iter(), record.receipts.iter());
-        let fees = fees.map(|fee| NamedAmount { name: fee.name.clone(), amount: fee.amount });
+        let fees = price.fees.iter().map(|fee| NamedAmount { name: fee.name.clone(), amount: fee.amount });
+        let receipts = record.receipts.iter();
         let receipts = receipts.map(|(name, text)| CaseReceipt { destination: name.clone(), text: text.clone() });
         responses::Case {
             order_id: id_text(order.id.0),

@@ -15,10 +15,7 @@ pub(crate) fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
                 || is_imposed_without_money(reversal)
                 // With no money to report, a buyer still has to learn that their tickets are no longer valid.
                 || reversal.tickets > 0
-                    && matches!(
-                        reversal.reason,
-                        ReversalReason::Voided | ReversalReason::Dispute
-                    )
+                    && matches!(reversal.reason, ReversalReason::Voided | ReversalReason::Dispute)
         }
         PayloadKind::Paper | PayloadKind::Invoices | PayloadKind::Accounting => false,
     }
@@ -47,9 +44,8 @@ pub fn describe(data: &mut Value, reversal: &Reversal) {
 
 pub fn notice(reversal: &Reversal, money: &dyn Fn(i64) -> String, status: EventStatus) -> NoticeKind {
     let voucher = if status == EventStatus::Cancelled { RefundMethod::VoucherPayout } else { RefundMethod::Voucher };
-    let to_provider = reversal.to_provider - reversal.on_hold;
     let parts = [
-        (RefundMethod::Provider, to_provider),
+        (RefundMethod::Provider, reversal.to_provider - reversal.on_hold),
         (RefundMethod::AfterDispute, reversal.on_hold),
         (RefundMethod::Seller, reversal.by_partner),
         (voucher, reversal.to_voucher),

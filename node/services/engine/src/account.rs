@@ -15,7 +15,7 @@ use onsale_account_proto::{AccountPart, AccountQuery, ActiveEventsQuery};
 use onsale_actors::codec::answer::FailureReason::{self, BadRequest, NoLeader};
 use onsale_auth::Caller;
 use onsale_cluster::Cluster;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_log::peer::v1::CallActorRequest;
 use onsale_log::peer::v1::actor_service_client::ActorServiceClient;
 use onsale_log::peer::v1::call_actor_request::Call;
@@ -28,7 +28,7 @@ use crate::gateway::boxed;
 use crate::routing::Router;
 
 /// How long a read retries a group that has no reachable leader. It outlasts an election.
-const PATIENCE: Duration = Duration::from_secs(5);
+const RETRY_PERIOD: Duration = Duration::from_secs(5);
 const SELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
@@ -54,8 +54,7 @@ impl Account {
 }
 
 fn started_cluster(router: &dyn Router) -> Result<&Cluster, AccountError> {
-    let cluster = router.cluster().filter(|it| !it.map().groups.is_empty());
-    cluster.ok_or(AccountError::Failed(NoLeader))
+    router.cluster().filter(|it| !it.map().groups.is_empty()).ok_or(AccountError::Failed(NoLeader))
 }
 
 fn ask_leader(
@@ -88,7 +87,7 @@ pub async fn active_events(
     organiser: Option<&str>,
     period_ms: std::ops::Range<u64>,
     partner: Option<PartnerId>,
-) -> Option<Vec<u64>> {
+) -> Option<Vec<SaleId>> {
     let (map, mut calls) = (started_cluster(router).ok()?.map(), Vec::new());
     for &group_id in map.groups.keys() {
         let query = AccountQuery {
@@ -107,7 +106,7 @@ pub async fn active_events(
     }
     let mut ids = Vec::new();
     for part in futures::future::join_all(calls).await {
-        ids.extend(part.ok()?.active_event_ids);
+        ids.extend(part.ok()?.active_event_ids.into_iter().map(SaleId));
     }
     ids.sort_unstable();
     ids.dedup();
@@ -122,8 +121,10 @@ fn select_active(router: &dyn Router, query: &AccountQuery, active: &ActiveEvent
         ids.extend(view.unsettled(organiser, PartnerId(query.partner_id)));
     }
     // Two leaders may disagree on the group of an event that has moved, so each reports it.
-    ids.retain(|id| map.assignments.contains_key(id) || map.sales.get(id).is_some_and(|it| it.group == query.group_id));
-    Some(AccountPart { active_event_ids: ids, ..AccountPart::default() })
+    let is_in_group =
+        |id: &u64| map.assignments.contains_key(id) || map.sales.get(id).is_some_and(|it| it.group == query.group_id);
+    let active_event_ids = ids.iter().map(|id| id.0).filter(is_in_group).collect();
+    Some(AccountPart { active_event_ids, ..AccountPart::default() })
 }
 
 /// Answers a peer's encoded query.

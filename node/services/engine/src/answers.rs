@@ -54,10 +54,7 @@ pub fn iter_packed(packed: &[u8]) -> impl Iterator<Item = PackedAnswer<'_>> {
         let (bytes, after) = rest.split_at_checked(len)?;
         rest = after;
         let header = bytes.first_chunk::<HEADER_LEN>()?;
-        let reason = || {
-            let bytes = bytes.get(HEADER_LEN..HEADER_LEN + 2)?;
-            Some(u16::from_le_bytes(bytes.try_into().ok()?))
-        };
+        let reason = || Some(u16::from_le_bytes(*bytes[HEADER_LEN..].first_chunk()?));
         let ending = match header[2] {
             STATUS_REJECTED if reason()? == RejectionReason::KeyExpired as u16 => CallOutcome::KeyExpired,
             STATUS_REJECTED => CallOutcome::Rejected,

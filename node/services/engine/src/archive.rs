@@ -69,30 +69,33 @@ impl ArchiveSummary {
 }
 
 #[derive(Debug)]
-pub struct DirectoryArchive(Directory, Arc<MasterKeyFile>);
+pub struct DirectoryArchive {
+    directory: Directory,
+    master: Arc<MasterKeyFile>,
+}
 
 impl DirectoryArchive {
     /// Opens a directory for this process's exclusive use, and deletes any files left by an earlier process.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        Ok(DirectoryArchive(Directory::open(path)?, Arc::default()))
+        Ok(DirectoryArchive { directory: Directory::open(path)?, master: Arc::default() })
     }
 
     /// Sets the key without which a search of orders has to load every event that has personal data.
     pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> DirectoryArchive {
-        DirectoryArchive(self.0, master)
+        DirectoryArchive { master, ..self }
     }
 }
 
 impl Archive for DirectoryArchive {
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
-        Ok(Box::new(self.0.put(bytes)?))
+        Ok(Box::new(self.directory.put(bytes)?))
     }
 
-    fn summarise(&self, id: onsale_core::ids::SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
+    fn summarise(&self, id: SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
         let mut cached = self.note(sale, now_ms);
         if let Some(summary) = cached.content.downcast_mut::<ArchiveSummary>() {
-            let master = sale.vault().master().and_then(|_| self.1.read_early());
-            let orders = OrderFilter::of(id.0, sale, layout, master.as_deref());
+            let master = sale.vault().master().and_then(|_| self.master.read_early());
+            let orders = OrderFilter::of(id, sale, layout, master.as_deref());
             let business = Business::of(sale, orders);
             summary.revenue_period_ms = business.period_ms.clone();
             summary.business = Some(Arc::new(business));

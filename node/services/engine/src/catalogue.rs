@@ -109,8 +109,7 @@ impl Catalogue {
         let events = page.map(|(entry, summary)| {
             let count = performances.get(&entry.sale).copied();
             Event {
-                // When grouping by series, an event outside any series counts as one performance. Otherwise the count
-                // is 0.
+                // When grouping by series, an event outside any series counts as one performance.
                 performances: count.unwrap_or(request.one_per_series.into()),
                 ..full_event(entry, summary)
             }
@@ -144,18 +143,14 @@ impl Catalogue {
         });
         let fetched: Vec<_> = reads.buffer_unordered(CONCURRENT_READS).collect().await;
         cache.extend(fetched);
-        let summaries = entries.iter().map(|entry| {
-            let (_read_at, summary) = cache.get(&(entry.sale, channel))?;
-            summary.clone()
-        });
-        summaries.collect()
+        entries.iter().map(|entry| cache.get(&(entry.sale, channel)).and_then(|(_, summary)| summary.clone())).collect()
     }
 }
 
 /// Keeps one performance of each series, preferring the first that is not sold out. Returns the number of hits that
 /// each retained performance represents.
 fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
-    let mut series: BTreeMap<u64, (SaleId, bool, u32)> = BTreeMap::new();
+    let mut series = BTreeMap::new();
     for (entry, summary) in hits.iter() {
         let Some(id) = entry.series_id else { continue };
         let sold_out = summary.as_ref().is_some_and(|summary| summary.sold_out);
@@ -182,7 +177,7 @@ async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Opti
         (String::new(), None)
     } else {
         let ids = router.timeline()?.all(Some(&organiser));
-        let all = ids.into_iter().filter_map(|id| router.event(SaleId(id)));
+        let all = ids.into_iter().filter_map(|id| router.event(id));
         let own = all.filter(|entry| access.can_access(&entry.organiser));
         (organiser, Some(own.map(|entry| entry.sale).collect()))
     };
@@ -196,13 +191,12 @@ async fn read_summary(
     reader: Option<ReaderIdentity>,
     deadline: Instant,
 ) -> Option<SaleSummary> {
-    // `There` means another node.
     match (router.replica(sale), router.leader_location(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
             let channel = reader.map(|reader| reader.channel);
             let read = replica.read_or_cached(
                 move |sale, now_ms| SaleSummary::for_channel(sale, channel, now_ms),
-                |note: &ArchiveSummary| Some(note.sale.clone()),
+                |archived: &ArchiveSummary| Some(archived.sale.clone()),
             );
             read.await.ok()
         }

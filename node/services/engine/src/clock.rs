@@ -10,13 +10,14 @@ pub(crate) mod kernel;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
 use onsale_api::responses::ClockState;
 use onsale_api::text::time_text;
 use onsale_cluster::components::WallClock;
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -97,7 +98,7 @@ struct Inner {
     was_witnessed: bool,
     /// Whether the previous run ended in provisional time.
     was_provisional: bool,
-    events_ahead: Vec<u64>,
+    events_ahead: Vec<SaleId>,
     disagrees: bool,
     /// The proposed time minus the confirmed one.
     offset_ms: i64,
@@ -124,7 +125,7 @@ impl NodeClock {
     }
 
     pub fn status(&self) -> Status {
-        let inner = self.lock();
+        let inner = lock(&self.inner);
         let state = if !self.is_set() {
             ClockState::Starting
         } else if inner.provisional_since_ms.is_some() {
@@ -146,7 +147,7 @@ impl NodeClock {
     /// Confirms a provisional time. Returns false, and changes nothing, unless the operator's time is near the proposed
     /// one.
     pub fn confirm(&self, stated_ms: u64) -> bool {
-        let mut inner = self.lock();
+        let mut inner = lock(&self.inner);
         let proposed_ms = self.proposed_ms(&inner);
         let matches = self.is_set() && stated_ms.abs_diff(proposed_ms) <= TOLERANCE_MS;
         if matches && inner.provisional_since_ms.is_some() {
@@ -156,20 +157,20 @@ impl NodeClock {
     }
 
     /// Returns the local events whose timestamps are in the future because of a wrong clock.
-    pub fn events_ahead(&self) -> Vec<u64> {
-        self.lock().events_ahead.clone()
+    pub fn events_ahead(&self) -> Vec<SaleId> {
+        lock(&self.inner).events_ahead.clone()
     }
 
     /// Updates `events_ahead` from the ID and last timestamp of each local event.
-    pub(crate) fn update_events_ahead(&self, stamps: &[(u64, u64)]) {
+    pub(crate) fn update_events_ahead(&self, stamps: &[(SaleId, u64)]) {
         let limit_ms = self.confirmed_ms().saturating_add(TOLERANCE_MS);
         let ahead = stamps.iter().filter(|(_, at_ms)| *at_ms > limit_ms);
-        self.lock().events_ahead = ahead.map(|(id, _)| *id).collect();
+        lock(&self.inner).events_ahead = ahead.map(|(id, _)| *id).collect();
     }
 
     /// Restores the checkpoint that the previous run saved.
     pub(crate) fn resume(&self, checkpoint: ClockCheckpoint) {
-        let mut inner = self.lock();
+        let mut inner = lock(&self.inner);
         inner.checkpoint_ms = Some(checkpoint.confirmed_ms);
         inner.provisional_since_ms = checkpoint.provisional_since_ms;
         inner.was_provisional = checkpoint.provisional_since_ms.is_some();
@@ -179,9 +180,8 @@ impl NodeClock {
     }
 
     pub(crate) fn checkpoint(&self) -> Option<ClockCheckpoint> {
-        let inner = self.lock();
+        let inner = lock(&self.inner);
         (self.is_set() && inner.log_ahead_ms.is_none()).then(|| ClockCheckpoint {
-            // Leave out the advance that only a caller vouched for, so that a restart does not take it as confirmed.
             confirmed_ms: self.confirmed_ms(),
             provisional_since_ms: inner.provisional_since_ms,
         })
@@ -196,7 +196,7 @@ impl NodeClock {
         if believes_own_clock() {
             return self.confirmed.steer_towards(median_ms);
         }
-        let inner = &mut *self.lock();
+        let inner = &mut *lock(&self.inner);
         // Find the *expected* time, which continues the last confirmed one, and the *proposed* time, which the readings
         // suggest. Without a second source (a witness), propose the voter's clock that best fits the expected time.
         let witness = readings.witness(median_ms);
@@ -227,8 +227,7 @@ impl NodeClock {
         let is_synchronised = readings.is_synchronised && !inner.disagrees;
         // An unreachable node may have the only correct clock. So a jump while running, or a time that was provisional
         // before a restart, needs the agreement of all voters.
-        let clocks_ms = readings.voters_ms.iter();
-        let agreeing = clocks_ms.filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
+        let agreeing = readings.voters_ms.iter().filter(|ms| ms.abs_diff(proposed_ms) <= AGREE_MS);
         let is_unanimous = agreeing.count() == readings.voters;
         let peers_suffice =
             if inner.was_confirmed { is_unanimous && is_steady } else { is_unanimous || !inner.was_provisional };
@@ -315,19 +314,12 @@ impl NodeClock {
     fn proposed_ms(&self, inner: &Inner) -> u64 {
         self.confirmed_ms().saturating_add_signed(inner.offset_ms)
     }
-
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        lock(&self.inner)
-    }
 }
 
 impl Readings {
     /// Returns a time that a second source confirms, and the name of that source.
     fn witness(&self, median_ms: u64) -> Option<(u64, &'static str)> {
-        let agreeing = |clocks: &[u64]| {
-            let agrees = |ms: &&u64| ms.abs_diff(median_ms) <= AGREE_MS;
-            clocks.iter().filter(agrees).count()
-        };
+        let agreeing = |clocks: &[u64]| clocks.iter().filter(|ms| ms.abs_diff(median_ms) <= AGREE_MS).count();
         let voters = agreeing(&self.voters_ms);
         // A majority of the voters must agree, and at least two clocks in all, so that a single node cannot confirm
         // itself.
@@ -408,7 +400,7 @@ impl Clock for NodeClock {
     }
 
     fn may_be_slow(&self) -> bool {
-        let inner = self.lock();
+        let inner = lock(&self.inner);
         inner.log_ahead_ms.is_some() || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
     }
 
@@ -416,7 +408,7 @@ impl Clock for NodeClock {
         if self.uses_system.load(Ordering::Relaxed) {
             return None;
         }
-        let inner = self.lock();
+        let inner = lock(&self.inner);
         (inner.provisional_since_ms.is_some() && inner.offset_ms > 0).then(|| self.proposed_ms(&inner))
     }
 
@@ -424,7 +416,7 @@ impl Clock for NodeClock {
         if at_ms >= self.gap_from_ms.load(Ordering::SeqCst) {
             return None;
         }
-        self.lock().gap
+        lock(&self.inner).gap
     }
 }
 
@@ -442,7 +434,7 @@ impl WallClock for NodeClock {
     }
 
     fn is_confirmed(&self) -> bool {
-        self.is_set() && (self.uses_system.load(Ordering::Relaxed) || self.lock().provisional_since_ms.is_none())
+        self.is_set() && (self.uses_system.load(Ordering::Relaxed) || lock(&self.inner).provisional_since_ms.is_none())
     }
 
     fn system_ms(&self) -> u64 {

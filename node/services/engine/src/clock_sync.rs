@@ -9,6 +9,7 @@ use onsale_actors::clock::{Clock as _, DisciplinedClock};
 use onsale_api::responses::ClockState;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::WallClock;
+use onsale_core::ids::SaleId;
 use prometheus::{PullingGauge, Registry};
 use tokio::time::{Instant, sleep, timeout};
 use xxhash_rust::xxh3::xxh3_64;
@@ -86,8 +87,7 @@ async fn observe(clock: Arc<NodeClock>, sales: Weak<Sales>, cluster: Cluster) {
 fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
     // Standbys are not counted, so that losing all of them does not leave a restarted node without the time.
     let map = cluster.map();
-    let nodes = map.nodes.keys();
-    let voters = nodes.filter(|id| map.counts_towards_majority(**id)).count();
+    let voters = map.nodes.keys().filter(|id| map.counts_towards_majority(**id)).count();
     if voters == 0 || !cluster.is_member() {
         // With an empty or outdated map, this clock alone could be mistaken for a majority.
         return None;
@@ -109,11 +109,11 @@ fn read_clocks(own_ms: u64, cluster: &Cluster) -> Option<Readings> {
 }
 
 /// Returns the ID and last timestamp of each local event. An archived event reports 0.
-async fn event_timestamps(sales: &Weak<Sales>) -> Vec<(u64, u64)> {
+async fn event_timestamps(sales: &Weak<Sales>) -> Vec<(SaleId, u64)> {
     let mut stamps = Vec::new();
     for sale in sales.upgrade().map(|it| it.all()).unwrap_or_default() {
         let read = sale.read_or_cached(|sale, _| sale.now_ms(), |_: &ArchiveSummary| Some(0));
-        stamps.push((sale.id().0, read.await.unwrap_or(0)));
+        stamps.push((sale.id(), read.await.unwrap_or(0)));
     }
     stamps
 }

@@ -1,7 +1,8 @@
 //! Reads an organiser's customers from any node. `onsale_domain::customers` explains keys, contacts and mirrors.
 //!
-//! The leader of each event runs the `feed`, and answers `reads` of its contacts. A reader first asks the leaders to
-//! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
+//! Each event's leader copies its contacts' keys to the organiser (`feed`), and serves the contacts (`reads`). A reader
+//! first *refreshes* that copy, so that it includes recent purchases. It checks every contact against its key, because
+//! the copy may lag.
 
 mod events;
 mod feed;
@@ -49,7 +50,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The event or organiser with this ID has no leader, is frozen or busy, or needs another master key.
 #[derive(Clone, Copy, Debug)]
-pub struct Unavailable(pub u64);
+pub struct Unavailable(pub SaleId);
 
 pub struct Customers {
     router: Arc<ClusterRouter>,
@@ -116,56 +117,56 @@ pub(crate) async fn merged_contacts(
     organiser: &str,
     address: &str,
     is_staff: bool,
-) -> Result<Vec<(u64, u32)>, Unavailable> {
+) -> Result<Vec<(SaleId, u32)>, Unavailable> {
     let master = router.master_file().read().ok();
     let key = master.and_then(|master| address_key(&master, organiser, address));
     let Some((customers, key)) = Customers::of(router).zip(key) else {
         return Ok(Vec::new());
     };
-    let others = |(_, mut found): (u32, Vec<Customer>)| {
+    let with_other_addresses = |(_, mut found): (u32, Vec<Customer>)| {
         let mut customer = found.pop()?;
         let own = customer.addresses.iter().position(|it| it.key == key)?;
         let may_reach = !customer.addresses.remove(own).is_merged || is_staff;
         (may_reach && !customer.addresses.is_empty()).then_some(customer)
     };
     let lookup = || Lookup::Keys { keys: vec![key] };
-    if others(customers.find(organiser, lookup(), 0).await?).is_none() {
+    if with_other_addresses(customers.find(organiser, lookup(), 0).await?).is_none() {
         return Ok(Vec::new());
     }
     customers.refresh(organiser).await?;
-    let customer = others(customers.find(organiser, lookup(), CONTACTS_MAX).await?);
+    let customer = with_other_addresses(customers.find(organiser, lookup(), CONTACTS_MAX).await?);
     let (found, result) = customers.contacts(organiser, customer.as_slice(), None).await;
     result?;
-    Ok(found.iter().map(|it| (it.event.0, it.contact.number)).collect())
+    Ok(found.iter().map(|it| (it.event, it.contact.number)).collect())
 }
 
-/// Follows an erasure in these actors: removes the keys that have no contact left, and adds the organisers' files to
-/// those that must be scrubbed.
-pub(crate) async fn scrub(router: &dyn Router, actors: Vec<u64>, indexes: &mut Indexes) -> Result<(), Unavailable> {
+/// Completes an erasure in these actors. It removes the customer keys that have no contact left, and raises `indexes`,
+/// the log index up to which each group's files must be scrubbed, to cover the organisers.
+pub(crate) async fn scrub(router: &dyn Router, actors: Vec<SaleId>, indexes: &mut Indexes) -> Result<(), Unavailable> {
     let Some(customers) = Customers::of(router) else {
         return Ok(());
     };
     let map = customers.cluster.map();
-    let names = set_of(actors.iter().filter_map(|id| Some(map.actor(*id)?.organiser.clone())));
+    let names = set_of(actors.iter().filter_map(|id| Some(map.actor(id.0)?.organiser.clone())));
     let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh_with_removals(name)));
     for result in run_all(refreshes).await {
         result?;
     }
     let (map, mut covered) = (customers.cluster.map(), BTreeSet::new());
     for name in &names {
-        let id = SaleId::of_organiser(name, 0);
+        let id = SaleId::of_organiser(name);
         let is_created = map.actor(id.0).is_some_and(|it| it.state != SaleState::Reserved);
         let Some(assigned) = map.assignment(id.0).filter(|_| is_created) else {
             continue;
         };
         if assigned.moving.is_some() {
-            return Err(Unavailable(id.0));
+            return Err(Unavailable(id));
         }
         let mut files = Vec::from_iter(assigned.traces.iter().map(|(group, index)| (*group, *index)));
-        // The log may have a key that ended earlier, so each group is scrubbed even if nothing has changed now.
+        // The log may still contain a key that was removed earlier, so each group is always scrubbed.
         if covered.insert(assigned.group) {
             let index = customers.submit(id, Service::EraseEnvelopes { numbers: Vec::new() }).await?;
-            files.push((assigned.group, assigned.group_index(index).ok_or(Unavailable(id.0))?));
+            files.push((assigned.group, assigned.group_index(index).ok_or(Unavailable(id))?));
         }
         for (group, index) in files {
             let last = indexes.entry(group).or_default();
@@ -224,7 +225,7 @@ impl Customers {
             });
             join_all(calls).map(|results| results.into_iter().try_for_each(|it| it.map(drop))).boxed()
         };
-        retry(SaleId::of_organiser(organiser, 0), attempt).boxed()
+        retry(SaleId::of_organiser(organiser), attempt).boxed()
     }
 
     /// Returns the keys of a text as an email address, and as the subject of each partner.
@@ -294,12 +295,12 @@ impl Customers {
         viewer: Option<Viewer>,
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
-            let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event.0));
+            let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event));
             let bytes = self.call_with_retries(event, call).await?;
             let mut found = Vec::new();
             for contact in Vec::<Contact>::from_bytes(&bytes).ok_or(failed)? {
                 let master = self.router.master_file().open().map_err(|_| failed)?;
-                let person = master.decrypt_person(event.0, &contact.envelope).map_err(|_| failed)?;
+                let person = master.decrypt_person(event, &contact.envelope).map_err(|_| failed)?;
                 if let Some(key) = key_of(&master, organiser, contact.partner, &person) {
                     found.push(Found { event, contact, person, key });
                 }
@@ -328,21 +329,21 @@ impl Customers {
 
     pub async fn query<Q: NumberedQuery>(&self, organiser: &str, query: &Q) -> Result<Q::Output, Unavailable> {
         let result = self.organisers.query(organiser, query, Freshness::Latest).await;
-        result.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))
+        result.map_err(|_| Unavailable(SaleId::of_organiser(organiser)))
     }
 
     /// Sends an organiser a command that is safe to repeat, after creating its actor if necessary.
     pub async fn send_to(&self, organiser: &str, command: Service) -> Result<u64, Unavailable> {
         let actor = self.organisers.ensure(organiser).await;
-        let actor = actor.map_err(|_| Unavailable(SaleId::of_organiser(organiser, 0).0))?;
+        let actor = actor.map_err(|_| Unavailable(SaleId::of_organiser(organiser)))?;
         self.submit(actor, command).await
     }
 
     /// Returns the command's log index. It is not audited as part of the request that waits for it.
     async fn submit(&self, organiser: SaleId, command: Service) -> Result<u64, Unavailable> {
-        match author::scope(None, self.organisers.submit(organiser, IdempotencyKey(0), command)).await {
+        match author::scope(None, self.organisers.submit(organiser, IdempotencyKey::NONE, command)).await {
             Answer::Done { log_index, .. } => Ok(log_index),
-            _ => Err(Unavailable(organiser.0)),
+            _ => Err(Unavailable(organiser)),
         }
     }
 }
@@ -417,5 +418,5 @@ async fn retry<T, F: Future<Output = Result<T, FailureReason>>>(
         }
         sleep(RETRY_DELAY).await;
     }
-    Err(Unavailable(actor.0))
+    Err(Unavailable(actor))
 }

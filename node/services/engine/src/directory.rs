@@ -1,9 +1,11 @@
-//! Delivers events' messages to the directory, which is the cluster map.
+//! Copies an event's date and place to its entry in the cluster map. The event sends them as messages to the
+//! *directory*, which is the map's address among the actors.
 
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_domain::command::Message;
 use onsale_domain::event::directory::DirectoryEntry;
@@ -17,15 +19,15 @@ use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-fn to_change(sale_id: u64, entry: &DirectoryEntry, test_mode: bool) -> Option<ScheduleSale> {
+fn to_change(sale_id: SaleId, entry: &DirectoryEntry, test_mode: bool) -> Option<ScheduleSale> {
     let mut change = ScheduleSale::decode(entry.details.as_slice()).ok()?;
-    (change.sale_id, change.test_mode) = (sale_id, test_mode);
+    (change.sale_id, change.test_mode) = (sale_id.0, test_mode);
     change.details.as_mut()?.version = entry.version;
     Some(change)
 }
 
 /// Returns the change that lists an event's own date and place, if it has them.
-pub fn own_schedule(sale_id: u64, sale: &Sale) -> Option<ScheduleSale> {
+pub fn own_schedule(sale_id: SaleId, sale: &Sale) -> Option<ScheduleSale> {
     let entry = sale.extensions().directory_entry.as_ref()?;
     to_change(sale_id, entry, sale.rules().test_mode)
 }
@@ -41,7 +43,7 @@ pub(crate) async fn deliver(cluster: &Cluster, batch: &Batch) -> StepReply {
     let (mut channel, mut last) = (Channel::default(), None);
     for packet in &batch.packets {
         if let Some(Message::DirectoryEntry { entry, test_mode }) = channel.accept(packet) {
-            last = to_change(batch.from.0, &entry, test_mode);
+            last = to_change(batch.from, &entry, test_mode);
         }
     }
     let Some(change) = last else {

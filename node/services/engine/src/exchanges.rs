@@ -1,4 +1,4 @@
-//! Reads either event of an exchange between dates from any node.
+//! Queries an event at its leader, from any node. An exchange of tickets between two events reads both in this way.
 
 use std::time::Duration;
 

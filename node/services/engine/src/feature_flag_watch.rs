@@ -32,8 +32,7 @@ impl Watch {
             cluster,
             states: register_int_gauge_vec_with_registry!(
                 "onsale_releases",
-                "Feature flags that are enabled for some buyers (on) or were rolled back \
-                 automatically (returned).",
+                "Feature flags that are enabled for some buyers (on) or were rolled back automatically (returned).",
                 &["state"],
                 registry
             )?,
@@ -46,8 +45,7 @@ impl Watch {
             )?,
             bad_calls: register_int_counter_vec_with_registry!(
                 "onsale_release_bad_calls_total",
-                "Calls in the evaluated windows of all feature flags that failed or were \
-                 slow.",
+                "Calls in the evaluated windows of all feature flags that failed or were slow.",
                 &["side", "fault"],
                 registry
             )?,
@@ -107,12 +105,8 @@ impl Watch {
             ..Byline::default()
         });
         match author::scope(Some(author), self.cluster.change_map(change)).await {
-            Ok(_) => {
-                tracing::warn!(name, finding, "a feature flag was rolled back")
-            }
-            Err(why) => {
-                tracing::warn!(name, finding, %why, "this node could not roll back a feature flag")
-            }
+            Ok(_) => tracing::warn!(name, finding, "a feature flag was rolled back"),
+            Err(why) => tracing::warn!(name, finding, %why, "this node could not roll back a feature flag"),
         }
     }
 

@@ -128,7 +128,7 @@ impl FeatureFlags {
             let unchanged = before.iter().find(|flag| flag.put == *put).cloned();
             unchanged.or_else(|| FeatureFlag::new(put).map(Arc::new))
         });
-        let all: Vec<Arc<FeatureFlag>> = all.collect();
+        let all = Vec::from_iter(all);
         self.is_any.store(!all.is_empty(), Ordering::Relaxed);
         self.all.store(Arc::new(all));
     }

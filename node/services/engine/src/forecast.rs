@@ -32,7 +32,6 @@ pub trait Forecaster: Send + Sync {
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook>;
 }
 
-/// The model that produced a forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Model {
     /// Exponential smoothing with a trend.

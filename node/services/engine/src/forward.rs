@@ -28,8 +28,7 @@ pub const MESSAGE_IDS_HEADER: &str = "x-onsale-message-ids";
 /// Names the API key whose client certificate the forwarding node verified. Trusted only from other nodes.
 pub const CALLER_HEADER: &str = "x-onsale-for";
 
-/// The request headers that are forwarded.
-const REQUEST_HEADERS: [&str; 10] = [
+const FORWARDED_REQUEST_HEADERS: [&str; 10] = [
     "onsale-sellers",
     "x-onsale-console",
     MESSAGE_IDS_HEADER,
@@ -42,8 +41,7 @@ const REQUEST_HEADERS: [&str; 10] = [
     STATE_HEADER,
 ];
 
-/// The response headers that are forwarded.
-const RESPONSE_HEADERS: [&str; 8] = [
+const FORWARDED_RESPONSE_HEADERS: [&str; 8] = [
     "x-accel-buffering",
     "content-type",
     "content-disposition",
@@ -65,7 +63,6 @@ pub struct HttpForwarder {
     net: Arc<dyn Net>,
 }
 
-/// A request to forward.
 #[derive(Clone, Debug)]
 pub struct ForwardedRequest {
     pub method: String,
@@ -75,10 +72,9 @@ pub struct ForwardedRequest {
 }
 
 impl ForwardedRequest {
-    /// Returns the headers that should be forwarded.
     pub fn forwardable_headers<'a>(headers: impl Iterator<Item = (&'a str, &'a str)>) -> Vec<(String, String)> {
         headers
-            .filter(|(name, _)| REQUEST_HEADERS.contains(name))
+            .filter(|(name, _)| FORWARDED_REQUEST_HEADERS.contains(name))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect()
     }
@@ -147,7 +143,7 @@ impl HttpForwarder {
             .map_err(|error| ForwardError::BrokeOff(error.to_string()))?;
 
         let status = response.status().as_u16();
-        let headers = RESPONSE_HEADERS
+        let headers = FORWARDED_RESPONSE_HEADERS
             .iter()
             .filter_map(|name| {
                 let value = response.headers().get(*name)?.to_str().ok()?;
@@ -178,8 +174,7 @@ impl HttpForwarder {
             while let Some(chunk) = response.body.recv().await {
                 text.extend_from_slice(&chunk);
             }
-            let is_ok = response.status == 200;
-            is_ok.then(|| serde_json::from_slice(&text).ok()).flatten()
+            if response.status == 200 { serde_json::from_slice(&text).ok() } else { None }
         };
         timeout(limit, fetch).await.ok().flatten()
     }

@@ -45,7 +45,6 @@ use crate::answers::pack_failures;
 use crate::feature_flags::FeatureFlags;
 use crate::trace::CallSpan;
 
-/// The gateway's limits.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     /// The maximum number of calls in flight on this node, across all partners.
@@ -143,7 +142,7 @@ impl Gateway {
             self.inner.in_flight.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
             let checkouts = Commands::new(&calls.records, count).counts()[MetricCategory::Checkout as usize];
-            self.inner.checkouts.observe_answers(checkouts, false);
+            self.inner.checkouts.observe_answers(checkouts);
             self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
             calls.answers.answer(packed, count);
@@ -189,12 +188,12 @@ impl Gateway {
             inner.directory.route(sale, batch.calls())
         };
         let (packed, count) = match route {
-            Route::Taken => return inner.metrics.observe_local(counts),
+            Route::Taken => return inner.metrics.local.count(counts),
             Route::Node(node, calls) => {
                 batch.set_peer(node);
                 match inner.directory.peer(node) {
                     Some(_) => match inner.links.send(node, sale, calls) {
-                        Ok(()) => return inner.metrics.observe_remote(counts),
+                        Ok(()) => return inner.metrics.remote.count(counts),
                         Err(calls) => {
                             batch.mark_link_full();
                             self.busy(&calls.call_ids)
@@ -211,13 +210,11 @@ impl Gateway {
     }
 
     fn busy(&self, call_ids: &CallIds) -> (bytes::Bytes, u32) {
-        let retry_ms = self.inner.config.busy_retry_ms;
-        pack_failures(call_ids, FailureReason::Busy, retry_ms)
+        pack_failures(call_ids, FailureReason::Busy, self.inner.config.busy_retry_ms)
     }
 
     fn finish(&self, channel: Option<ChannelId>, count: u32, tally: &Tally, took: Duration) {
-        let metrics = &self.inner.metrics;
-        metrics.observe_answers(self.entry, channel, tally, took);
+        self.inner.metrics.observe_answers(self.entry, channel, tally, took);
         self.inner.in_flight.fetch_sub(count as usize, Ordering::Relaxed);
     }
 }

@@ -115,7 +115,7 @@ mod tests {
 
     impl RiskScorer for Recorder {
         fn judge(&self, _: &JoinAttempt) -> Verdict {
-            Verdict::Welcome
+            Verdict::Allow
         }
 
         fn learn(&self, ended: &HoldEnded) {
@@ -205,10 +205,10 @@ mod tests {
             })
         };
         for _ in 0..3 {
-            assert_eq!(verdict(7), Verdict::Welcome);
+            assert_eq!(verdict(7), Verdict::Allow);
             learn(&*rules, &item(&[expired(7)]));
         }
-        assert!(matches!(verdict(7), Verdict::Prove { .. }));
-        assert_eq!(verdict(8), Verdict::Welcome);
+        assert!(matches!(verdict(7), Verdict::Challenge { .. }));
+        assert_eq!(verdict(8), Verdict::Allow);
     }
 }

@@ -4,11 +4,11 @@
 //! Only stateless checks belong here, such as lengths, ranges and required fields. The sale decides whether a seat
 //! exists or is requested twice.
 
-/// Implements `ToRecord::event_id` and `ToRecord::key` for a message that has these fields.
+/// Implements `ToRecord::event_id` and `ToRecord::key` from a message's fields.
 macro_rules! event_and_key {
     () => {
-        fn event_id(&self) -> u64 {
-            self.event_id
+        fn event_id(&self) -> SaleId {
+            SaleId(self.event_id)
         }
 
         fn key(&self) -> Option<&[u8]> {
@@ -32,7 +32,7 @@ use onsale_auth::token::read_token;
 use onsale_auth::{Caller, buyer};
 use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
 use onsale_core::rejection::PassFault;
-use onsale_domain::command::{Command, Request};
+use onsale_domain::command::{Command, Request, Service};
 use onsale_proto::channel::v1::JoinRequest;
 use onsale_units::Message;
 use tonic_types::FieldViolation;
@@ -41,6 +41,17 @@ pub use self::checkout::{Checkout, EncryptedCommand, second_key};
 pub use self::lists::{CommandBuffers, read_buyer, read_trip, read_types};
 pub use self::personal::{HasPersonalData, WithEnvelope};
 pub use self::season::SeasonHold;
+
+/// Returns the request for a command that the node itself sends, which has no partner, channel or idempotency key.
+pub(crate) fn node_request(command: Service) -> Request<'static> {
+    Request {
+        partner: PartnerId(0),
+        channel: ChannelId(0),
+        key: IdempotencyKey::NONE,
+        hash: 0,
+        command: command.into(),
+    }
+}
 
 /// The caller's identity, which is written into each record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,8 +89,7 @@ impl Violations {
                 0
             }
             Err(_) => {
-                let len = bytes.len();
-                self.add(field, format!("must be a UUID of 16 bytes, but has {len}"));
+                self.add(field, format!("must be a UUID of 16 bytes, but has {}", bytes.len()));
                 0
             }
         }
@@ -149,8 +159,7 @@ impl Violations {
         match u16::try_from(quantity) {
             Ok(quantity) if (1..=SEATS_MAX).contains(&usize::from(quantity)) => quantity,
             _ => {
-                let message = format!("must be 1 to {SEATS_MAX}, but is {quantity}");
-                self.add(field, message);
+                self.add(field, format!("must be 1 to {SEATS_MAX}, but is {quantity}"));
                 0
             }
         }
@@ -161,7 +170,7 @@ pub type Refused = Vec<FieldViolation>;
 
 /// A partner's request that becomes a command record.
 pub trait ToRecord {
-    fn event_id(&self) -> u64;
+    fn event_id(&self) -> SaleId;
 
     /// Returns the idempotency key, or `None` if this type of request has none.
     fn key(&self) -> Option<&[u8]>;
@@ -183,8 +192,7 @@ pub trait ToRecord {
     /// Appends the record to `out`, or returns the invalid fields.
     fn to_record(&self, caller: CallerIdentity, out: &mut Vec<u8>) -> Result<(), Refused> {
         let mut violations = Violations::default();
-        let key = self.key();
-        let key = key.map_or(0, |key| violations.key("idempotency_key", key));
+        let key = self.key().map_or(0, |key| violations.key("idempotency_key", key));
         let mut lists = CommandBuffers::default();
         let command = self.command(key, &mut violations, &mut lists);
         let request = Request {
@@ -203,7 +211,6 @@ pub trait ToRecord {
     }
 }
 
-/// The reason that a request cannot be encoded.
 #[derive(Debug)]
 pub enum InputError {
     Malformed(Refused),
@@ -223,7 +230,7 @@ pub fn encode<M: ToRecord + ?Sized>(
     if request.pass().is_empty() {
         return Ok(());
     }
-    let event = SaleId(request.event_id());
+    let event = request.event_id();
     verify_pass(out, start, event, request.pass(), keys).map_err(|error| {
         out.truncate(start);
         InputError::PassInvalid(error)
@@ -261,8 +268,7 @@ pub fn verify_pass(
         return Ok(());
     };
     // It is not a valid built-in pass, so try it as a token from the partner's own waiting room.
-    let trusted = keys.key_for(Purpose::Room, event, partner);
-    let trusted = trusted.ok_or(error)?;
+    let trusted = keys.key_for(Purpose::Room, event, partner).ok_or(error)?;
     let token = read_token(&trusted, pass, event, visitor, keys.latest_ms());
     let token = token.map_err(|token_error| match error {
         // It is not one of our passes, so the token's error is the relevant one.

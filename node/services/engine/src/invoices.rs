@@ -1,7 +1,8 @@
-//! Files the invoices of the events that this node leads with their organisers. `onsale_domain::money::invoicing` has the model.
+//! *Files* the invoices of the events that this node leads: has their organisers number and store them.
+//! `onsale_domain::money::invoicing` has the model.
 //!
-//! It reads the organiser's documents of an order, appends those that are missing, and copies the result to the event.
-//! The organiser ignores an append that another has overtaken, so filing may be repeated or run twice at once.
+//! Filing reads the organiser's documents of an order, appends the missing ones, and copies the result to the event.
+//! The organiser ignores an append based on an outdated read, so filing may be repeated or run twice at once.
 
 mod compose;
 
@@ -37,8 +38,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const FULL_ROUND: u64 = 30;
 const ORDERS_PER_COMMAND: usize = 32;
 
-/// An order's documents, after the actor for which their customers are encrypted. The flag says whether the event
-/// still has that customer too.
+/// The actor for which an order's billing details are encrypted, and the order's documents, each with whether the
+/// event still has those details too.
 pub type OrderInvoices = (SaleId, Vec<(Record, bool)>);
 
 pub struct Invoices {
@@ -61,7 +62,8 @@ pub fn kept_until(document: &Document) -> String {
     format!("{}-12-31", document.day / 10_000 + KEEP_YEARS)
 }
 
-/// Names a series after its start, because no counter survives every loss of data. The first one needs no name.
+/// Returns the prefix of a new series of invoice numbers. It is the time, because no counter survives every loss of
+/// data. The first series has none.
 ///
 /// This uses the apparent time, because a provisional time repeats whenever the same backup is restored.
 pub(crate) fn series_name(history: History, clock: &dyn WallClock) -> String {
@@ -137,7 +139,8 @@ impl Invoices {
         let read = move |sale: &Sale, _| (Vec::from_iter(sale.orders_to_file(&mut cursor, may_have_lost)), cursor);
         let archived = |it: &ArchiveSummary| (!it.vault.has_unfiled_invoices).then(|| (Vec::new(), Cursor::default()));
         let (orders, cursor) = replica.read_or_cached(read, archived).await?;
-        self.file(replica, &orders, false).await?;
+        let replaces_receipt = false;
+        self.file(replica, &orders, replaces_receipt).await?;
         Ok(cursor)
     }
 
@@ -168,7 +171,7 @@ impl Invoices {
                 Some(first) if first.heading.is_test => (event, copy.clone()),
                 Some(first) => {
                     let (_, filed) = self.filed(&organiser, event, &[first.order]).await?;
-                    (SaleId::of_organiser(&organiser, 0), filed.concat())
+                    (SaleId::of_organiser(&organiser), filed.concat())
                 }
                 None => continue,
             };
@@ -236,8 +239,8 @@ impl Invoices {
         let history = self.cluster.history().context("the node is starting")?;
         let seats = self.names.map(&replica.layout().await?)?;
         let composer = Composer {
-            organiser: SaleId::of_organiser(organiser, 0),
-            performance: Performance::in_map(&map, event.0).context("the event was deleted")?,
+            organiser: SaleId::of_organiser(organiser),
+            performance: Performance::in_map(&map, event).context("the event was deleted")?,
             master: self.router.master_file(),
             seats,
             tables,
@@ -246,6 +249,8 @@ impl Invoices {
             history,
             is_test,
         };
+
+        // Have the organiser store the documents that it lacks.
         let (mut results, mut appends) = (Vec::new(), Vec::new());
         for order in &facts {
             let records =
@@ -270,6 +275,8 @@ impl Invoices {
             ensure!(is_whole, "an older request filed the same order first");
             results = filed;
         }
+
+        // Copy the numbered documents to the event.
         let mut orders = FiledInvoices::new();
         for (order, records) in facts.iter().zip(results) {
             if order.recorded != Some(records.len()) {
@@ -283,6 +290,7 @@ impl Invoices {
         Ok(())
     }
 
+    /// Returns the organiser's reason for a tax rate of zero, and its documents of each order.
     async fn filed(
         &self,
         organiser: &str,
@@ -296,7 +304,7 @@ impl Invoices {
 
     /// The command is not audited as part of the request that waits for it.
     async fn submit(&self, actor: SaleId, command: Service) -> anyhow::Result<()> {
-        match author::scope(None, self.organisers.submit(actor, IdempotencyKey(0), command).boxed()).await {
+        match author::scope(None, self.organisers.submit(actor, IdempotencyKey::NONE, command).boxed()).await {
             Answer::Done { .. } => Ok(()),
             answer => bail!("actor {} did not store the documents: {answer:?}", actor.0),
         }

@@ -47,15 +47,12 @@ pub(crate) fn webhook_context(id: &str) -> String {
 
 /// Returns the context and ciphertext of every encrypted secret in the map.
 pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
-    let accounts = map.payment_accounts.values();
-    let payment = accounts.map(|it| (stored::context(it), &it.encrypted_secrets[..]));
+    let payment = map.payment_accounts.values().map(|it| (stored::context(it), &it.encrypted_secrets[..]));
     let emails = map.owner_emails.values().flat_map(|it| &it.unsent);
     let servers = map.mail_servers.values().chain(emails.flat_map(|it| &it.servers));
     let mail = servers.map(|it| (mail_context(it), &it.encrypted_password[..]));
-    let providers = map.identity_providers.values();
-    let sign_on = providers.map(|it| (sign_on_context(it), &it.sealed_secret[..]));
-    let webhooks = map.webhooks.values();
-    let webhooks = webhooks.map(|it| (webhook_context(&it.id), &it.sealed_secrets[..]));
+    let sign_on = map.identity_providers.values().map(|it| (sign_on_context(it), &it.sealed_secret[..]));
+    let webhooks = map.webhooks.values().map(|it| (webhook_context(&it.id), &it.sealed_secrets[..]));
     let all = payment.chain(mail).chain(sign_on).chain(webhooks);
     let all = all.chain(map.backup.iter().map(|it| (backup_context(it), &it.encrypted_secrets[..])));
     let all = all.chain(map.keys.values().filter_map(|key| {
@@ -68,10 +65,7 @@ pub fn stored_secrets(map: &Map) -> Vec<(String, &[u8])> {
 /// Returns the ID of an event's original master key, and the number of its encrypted records that are not under
 /// `key_id`. An archived event is not loaded.
 pub async fn envelope_keys(replica: &SaleHandle, key_id: u64) -> Option<(Option<u64>, u64)> {
-    let read = |sale: &Sale, _: u64| {
-        let counts = Vec::from_iter(sale.envelopes_by_key());
-        (sale.vault().master(), counts)
-    };
+    let read = |sale: &Sale, _: u64| (sale.vault().master(), Vec::from_iter(sale.envelopes_by_key()));
     let archived = |it: &ArchiveSummary| Some((it.vault.master, it.vault.by_key.clone()));
     let (original, counts) = replica.read_or_cached(read, archived).await.ok()?;
     let others = counts.into_iter().filter(|(id, _)| *id != key_id);
@@ -128,8 +122,7 @@ pub async fn status_of(router: &dyn Router, node: NodeId) -> Option<GetKeyStatus
     }
     let mut client = VaultServiceClient::new(cluster.peer(node)?);
     let request = client.get_key_status(GetKeyStatusRequest {});
-    let response = tokio::time::timeout(PEER_TIMEOUT, request).await;
-    Some(response.ok()?.ok()?.into_inner())
+    Some(tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()?.into_inner())
 }
 
 #[cfg(test)]

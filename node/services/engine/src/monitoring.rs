@@ -13,6 +13,9 @@ mod rounds;
 mod stalls;
 pub mod usage;
 
+use prometheus::core::{Collector, Desc};
+use prometheus::proto::MetricFamily;
+
 pub use self::certificates::Certificates;
 pub use self::channels::CHANNELS_MAX;
 pub(crate) use self::channels::OTHER_CHANNELS;
@@ -21,3 +24,22 @@ pub use self::metrics::LeaderMetrics;
 pub use self::process::Process;
 pub use self::rounds::{Source, poll};
 pub use onsale_actors::size::Size;
+
+/// Metrics that are refreshed on each scrape. Register them in an [`OnScrape`].
+trait Scraped: Send + Sync {
+    fn refresh(&self);
+    fn collectors(&self) -> Vec<&dyn Collector>;
+}
+
+struct OnScrape<T>(T);
+
+impl<T: Scraped> Collector for OnScrape<T> {
+    fn desc(&self) -> Vec<&Desc> {
+        self.0.collectors().into_iter().flat_map(Collector::desc).collect()
+    }
+
+    fn collect(&self) -> Vec<MetricFamily> {
+        self.0.refresh();
+        self.0.collectors().into_iter().flat_map(Collector::collect).collect()
+    }
+}

@@ -57,7 +57,8 @@ impl MoveService for MoveStepServer {
         let TakeStepRequest { group_id, sale_id, step } = request.into_inner();
         let step = step.ok_or_else(|| Status::invalid_argument("step: is missing"))?;
         let response = self.0.take_step(group_id, SaleId(sale_id), step).await;
-        let not_leader = || Status::unavailable(format!("this node does not lead group {group_id}"));
-        response.map(Response::new).ok_or_else(not_leader)
+        response
+            .map(Response::new)
+            .ok_or_else(|| Status::unavailable(format!("this node does not lead group {group_id}")))
     }
 }

@@ -61,39 +61,42 @@ pub trait Notifications: Send + Sync {
 
 /// Cheap to clone. It has no destinations until it is connected.
 #[derive(Clone, Default)]
-pub struct Notifier(Arc<OnceLock<Arc<dyn Notifications>>>, Arc<OnceLock<Arc<Webhooks>>>);
+pub struct Notifier {
+    notifications: Arc<OnceLock<Arc<dyn Notifications>>>,
+    webhooks: Arc<OnceLock<Arc<Webhooks>>>,
+}
 
 impl Notifier {
     pub fn connect(&self, notifications: Arc<dyn Notifications>) {
-        self.0.get_or_init(|| notifications);
+        self.notifications.get_or_init(|| notifications);
     }
 
     pub fn connect_webhooks(&self, webhooks: Arc<Webhooks>) {
-        self.1.get_or_init(|| webhooks);
+        self.webhooks.get_or_init(|| webhooks);
     }
 
     pub fn webhooks(&self) -> Option<&Arc<Webhooks>> {
-        self.1.get()
+        self.webhooks.get()
     }
 
     pub fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
-        self.0.get().ok_or(NotQueued::Busy)?.queue_sign_in(email)
+        self.notifications.get().ok_or(NotQueued::Busy)?.queue_sign_in(email)
     }
 
     pub fn sends_email(&self, organiser: &str, listed: &[String]) -> bool {
-        self.0.get().is_some_and(|it| it.sends_email(organiser, listed))
+        self.notifications.get().is_some_and(|it| it.sends_email(organiser, listed))
     }
 
     pub fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
-        self.0.get()?.print_invoice(record, customer)
+        self.notifications.get()?.print_invoice(record, customer)
     }
 
     pub fn carries_paper(&self, destination: &str) -> bool {
-        self.0.get().is_some_and(|it| it.carries_paper(destination))
+        self.notifications.get().is_some_and(|it| it.carries_paper(destination))
     }
 
     pub fn language(&self, tag: &str) -> onsale_locale::Language {
-        self.0.get().map(|it| it.language(tag)).unwrap_or_default()
+        self.notifications.get().map(|it| it.language(tag)).unwrap_or_default()
     }
 }
 
@@ -103,7 +106,7 @@ impl NoticeService for Notifier {
         &self,
         request: Request<RenderSectionRequest>,
     ) -> Result<Response<RenderSectionResponse>, Status> {
-        let notifications = self.0.get().ok_or_else(|| Status::unavailable("the node is starting"))?;
+        let notifications = self.notifications.get().ok_or_else(|| Status::unavailable("the node is starting"))?;
         let section = notifications.render_section(request.into_inner()).await;
         section.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
     }

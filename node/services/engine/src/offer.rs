@@ -74,13 +74,12 @@ impl Offer {
         if sale.plan_version() > 0 {
             supply.retain(|place| place.available > 0 || !is_retired(sale, place));
         }
-        let add_ons = supply.iter().filter(|place| place.is_add_on);
-        let add_ons: Vec<PriceLocation> = add_ons.map(price_location).collect();
-        let mut kept = 0;
+        let add_ons = Vec::from_iter(supply.iter().filter(|place| place.is_add_on).map(price_location));
+        let mut kept_for_renewals = 0;
         for place in &mut supply {
             let for_renewals = place.available.min(sale.kept_standing(place.section));
             place.available -= for_renewals;
-            kept += for_renewals;
+            kept_for_renewals += for_renewals;
             if let Ok(at) = sections.binary_search_by_key(&place.section, |it| it.section) {
                 place.available = place.available.min(sections[at].tickets);
             }
@@ -94,7 +93,7 @@ impl Offer {
         let train_line = sale.inventory().line.iter();
         let fares = train_line.flat_map(|line| line.fares.iter().flatten().copied());
         let mut offer = Offer {
-            tickets: tickets.saturating_sub(kept).min(quota_left),
+            tickets: tickets.saturating_sub(kept_for_renewals).min(quota_left),
             later: quota_left.min(later.clone().map(|it| it.later).sum()),
             next_batch_ms: later.map(|it| it.next_batch_ms).min().unwrap_or(0),
             channel,
@@ -187,14 +186,11 @@ impl Offer {
             let listed = |at: u16| list.list_price(places[0].category, at);
             let (_, first) = self.types().find(|(at, _)| listed(*at).is_some())?;
             let (_, priciest) = self.types().max_by_key(|(at, _)| listed(*at))?;
-            let (first, priciest) = (
-                self.all_in_price(places, first)?,
-                self.all_in_price(places, priciest)?,
-                // `total` is the price in the category's cheapest place, and `total_most` in its most expensive one.
-            );
+            let (first, priciest) = (self.all_in_price(places, first)?, self.all_in_price(places, priciest)?);
+            // `total` is the price in the category's cheapest place, and `total_most` in its most expensive one.
             Some((first.total, first.total_most.max(priciest.total_most)))
         });
-        ranges.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
+        ranges.reduce(|(low, high), (next_low, next_high)| (low.min(next_low), high.max(next_high)))
     }
 
     /// Returns every category by its index, without names and colours.
@@ -310,7 +306,11 @@ impl Offer {
     /// An add-on's total leaves out the fees per order, which the ticket beside it already includes.
     fn total(&self, single: SingleTicket<'_>, now_ms: u64, stock: &[RuleStock]) -> Option<i64> {
         let price = self.price(single, now_ms, stock)?;
-        if single.place.is_add_on { Some(price.total - self.fees(self.list()?, &price).1) } else { Some(price.total) }
+        if !single.place.is_add_on {
+            return Some(price.total);
+        }
+        let (_, order_fees) = self.fees(self.list()?, &price);
+        Some(price.total - order_fees)
     }
 
     /// Returns all fees of a price, and their fixed part per order, both with tax.
@@ -328,8 +328,8 @@ impl Offer {
 
     /// Returns the first of the ticket's discounts to end, if its price rises then.
     fn tier(&self, list: &List, single: SingleTicket<'_>, price: &Price, total: i64) -> Option<pb::PriceTier> {
-        let tiers = price.discounts.iter().filter_map(|off| {
-            let at = usize::from(off.rule);
+        let tiers = price.discounts.iter().filter_map(|discount| {
+            let at = usize::from(discount.rule);
             let rule = list.terms.rules().get(at)?;
             // A discount that outlasts the sale counts as having no end time, which is written as 0.
             let until_ms = if rule.until_ms < self.closes_ms { rule.until_ms } else { 0 };

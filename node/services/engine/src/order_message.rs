@@ -73,8 +73,7 @@ pub fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
 
 pub fn with_premium(mut price: Price, amount: i64) -> Price {
     if amount > 0 {
-        let name = "Resale premium".to_owned();
-        price.fees.push(PricePart { name, amount });
+        price.fees.push(PricePart { name: "Resale premium".to_owned(), amount });
         price.total = price.total.saturating_add(amount);
     }
     price

@@ -15,7 +15,7 @@ use onsale_actors::calls::Calls;
 use onsale_actors::codec::answer::{self, Answer, FailureReason};
 use onsale_actors::codec::{document, record};
 use onsale_cluster::{Cluster, author};
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::stored::Stored as _;
 use onsale_domain::command::{Request, Service};
 use onsale_domain::sale::organiser::{NumberedQuery, Organiser};
@@ -70,7 +70,7 @@ impl Organisers {
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
     pub async fn ensure(&self, name: &str) -> Result<SaleId, FailureReason> {
-        let id = SaleId::of_organiser(name, 0);
+        let id = SaleId::of_organiser(name);
         // The audit log records the request that needs the actor, not its creation.
         author::scope(None, retry(|| self.create(id, name))).boxed().await?;
         Ok(id)
@@ -98,7 +98,7 @@ impl Organisers {
 
     /// Runs a command of any length on an organiser or an event, on behalf of the current task's author.
     pub async fn submit(&self, id: SaleId, key: IdempotencyKey, command: Service) -> Answer {
-        let request = Request { partner: PartnerId(0), channel: ChannelId(0), key, hash: 0, command: command.into() };
+        let request = Request { key, ..crate::input::node_request(command) };
         let principal = author::audit_record(self.router.log_level());
         let mut bytes = Vec::new();
         let record = match (record::encode(&request, &mut bytes), &principal) {
@@ -124,9 +124,7 @@ impl Organisers {
         loop {
             let call = self.call_leader(id, Call::Submit(document.clone()));
             match timeout(TIMEOUT + ANSWER_GRACE, call).await {
-                Ok(Ok(packed)) => {
-                    return answer::decode(&packed).next().map_or(Answer::Unknown, |it| it.1);
-                }
+                Ok(Ok(packed)) => return answer::decode(&packed).next().map_or(Answer::Unknown, |(_, it, _)| it),
                 Ok(Err(UNANSWERED)) | Err(_) => return Answer::Unknown,
                 Ok(Err(FailureReason::NoLeader)) if Instant::now() < deadline => sleep(RETRY_DELAY).await,
                 Ok(Err(reason)) => return failed(reason),
@@ -159,7 +157,7 @@ impl Organisers {
         mut query: OrganiserQuery,
         freshness: Freshness,
     ) -> Result<Option<Bytes>, FailureReason> {
-        let id = SaleId::of_organiser(name, 0);
+        let id = SaleId::of_organiser(name);
         if freshness == Freshness::Latest {
             return retry(|| self.read_latest(id, name, &query)).await;
         }
@@ -194,8 +192,7 @@ impl Organisers {
     ) -> Result<Option<Bytes>, FailureReason> {
         let cluster = self.cluster()?;
         if exists(&cluster.map(), id, name)? {
-            let call = Call::Query(query.clone());
-            return self.call_leader(id, call).await.map(Some);
+            return self.call_leader(id, Call::Query(query.clone())).await.map(Some);
         }
         // This node's map may lag.
         let leader = cluster.leader(ROOT_GROUP).ok_or(FailureReason::NoLeader)?;
@@ -230,8 +227,7 @@ impl Organisers {
             let channel = boxed(cluster.peer(node).ok_or(FailureReason::NoLeader)?);
             let mut client = ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
             let request = CallActorRequest { actor_id: id.0, call: Some(call) };
-            let response = client.call_actor(request).await;
-            let response = response.map_err(|_| UNANSWERED)?.into_inner();
+            let response = client.call_actor(request).await.map_err(|_| UNANSWERED)?.into_inner();
             match response.failure {
                 0 => Ok(response.result),
                 number => Err(FailureReason::try_from(number).unwrap_or(UNANSWERED)),
@@ -257,7 +253,7 @@ fn exists(map: &Map, id: SaleId, name: &str) -> Result<bool, FailureReason> {
     }
 }
 
-/// Returns the group with the fewest actors among those with a leader. Of equals it takes the last, and events the first.
+/// Returns the group with the fewest actors among those with a leader. A tie goes to the last.
 fn emptiest_group(cluster: &Cluster) -> Option<GroupId> {
     let map = cluster.map();
     let groups = map.groups.keys().rev().copied();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
-use onsale_core::ids::SeatRef;
+use onsale_core::ids::{SaleId, SeatRef};
 use onsale_locale::{Language, names};
 use onsale_log::v1::PutListing;
 use onsale_map::Map;
@@ -16,7 +16,7 @@ use crate::routing::{EventEntry, cluster_map};
 
 #[derive(Clone, Debug, Default)]
 pub struct Performance {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     pub organiser: String,
     pub venue: String,
@@ -39,8 +39,8 @@ pub struct Move {
 }
 
 impl Performance {
-    pub fn in_map(map: &Map, event_id: u64) -> Option<Performance> {
-        let entry = cluster_map::entry(map, map.sales.get(&event_id)?);
+    pub fn in_map(map: &Map, event_id: SaleId) -> Option<Performance> {
+        let entry = cluster_map::entry(map, map.sales.get(&event_id.0)?);
         Some(Performance::of(&entry))
     }
 
@@ -48,7 +48,7 @@ impl Performance {
         let time = |at_ms: i64| (at_ms != 0).then_some(at_ms);
         let listed_zone = entry.listing.as_ref().map_or("", |listing| &listing.zone);
         Performance {
-            event_id: entry.sale.0,
+            event_id: entry.sale,
             name: entry.name.clone(),
             organiser: entry.organiser.clone(),
             venue: entry.venue.clone(),
@@ -114,7 +114,7 @@ impl Performance {
 
     /// Names a ticket type for a reader of `tag`. `names` are the price list's, by language.
     pub fn type_name(&self, language: &Language, tag: &str, id: &str, names: &[(String, String)]) -> String {
-        let names = Vec::from_iter(names.iter().map(|it| (it.0.as_str(), it.1.as_str())));
+        let names = Vec::from_iter(names.iter().map(|(tag, name)| (tag.as_str(), name.as_str())));
         language.ticket_type(tag, id, &names, &|id| self.translate(id, tag).to_owned())
     }
 
@@ -140,8 +140,8 @@ impl Performance {
 }
 
 /// Returns what distinguishes an event from those of other clusters in a buyer's calendar.
-pub fn calendar_id(event_id: u64, ticket_secret: [u8; 32]) -> String {
-    let input = [&b"calendar"[..], &event_id.to_le_bytes(), &ticket_secret].concat();
+pub fn calendar_id(event_id: SaleId, ticket_secret: [u8; 32]) -> String {
+    let input = [&b"calendar"[..], &event_id.0.to_le_bytes(), &ticket_secret].concat();
     format!("{:032x}", onsale_core::digest::hash_key(input))
 }
 

@@ -1,7 +1,7 @@
 //! Encrypts personal data before it enters the log, and decrypts it only for authorised callers.
 //!
-//! Sales store the encrypted records, called *envelopes* (`onsale_domain::orders::vault`), and `cluster` scrubs its files after an
-//! erasure. See `docs/reference/privacy.md`.
+//! Sales store the encrypted records, called *envelopes* (`onsale_domain::orders::vault`), and `cluster` scrubs its
+//! files after an erasure. See `docs/reference/privacy.md`.
 
 mod config;
 mod decryptor;

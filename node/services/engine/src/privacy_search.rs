@@ -52,7 +52,7 @@ const KEY_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 pub enum SearchFailure {
     Rejected(Rejection),
     /// This event has no reachable leader, or is frozen.
-    Unread(u64),
+    Unread(SaleId),
     NotReady,
 }
 
@@ -64,7 +64,7 @@ pub enum Requester {
 }
 
 pub struct Entry {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub number: u32,
     /// The record as the sale stores it.
     pub kept: VaultEntry,
@@ -78,17 +78,17 @@ pub struct Entry {
 #[derive(Default)]
 pub struct Findings {
     /// Keyed by event ID and entry number.
-    entries: BTreeMap<(u64, u32), Entry>,
+    entries: BTreeMap<(SaleId, u32), Entry>,
     /// The events that were searched, each with whether it was ever given personal data.
-    events: BTreeMap<u64, bool>,
+    events: BTreeMap<SaleId, bool>,
     /// The entries that match directly. All others were reached through these.
-    matched: BTreeSet<(u64, u32)>,
+    matched: BTreeSet<(SaleId, u32)>,
     /// The consents and tags at each organiser that has any.
     pub marketing: BTreeMap<String, crate::customers::marketing::Records>,
     /// Whether the requested in-house subject exists at several organisers.
     pub is_ambiguous: bool,
     /// The events in which some older names, which lack a normalised tag, were not checked.
-    pub incomplete: BTreeSet<u64>,
+    pub incomplete: BTreeSet<SaleId>,
 }
 
 /// A search over the personal data that one caller may see.
@@ -102,7 +102,7 @@ pub struct Search {
     includes_staff: bool,
     /// Whether a partner also sees the orders that the organiser itself has sold.
     includes_in_house: bool,
-    /// Whether a match brings the entries that it owns, and is left out if it belongs to another.
+    /// Whether a matching contact brings the entries that belong to it, such as its attendees. See `owned`.
     follows_owners: bool,
     skips_disowned: bool,
     deadline: Instant,
@@ -197,12 +197,7 @@ impl Search {
         is_followed: impl Fn(&Entry) -> bool,
     ) -> Result<Findings, SearchFailure> {
         let named = findings.entries().filter(|entry| !entry.person.subject.is_empty() && is_followed(entry));
-        let subjects: BTreeSet<_> = named
-            .map(|entry| {
-                let subject = entry.person.subject.clone();
-                (entry.kept.partner, subject, self.scope(entry))
-            })
-            .collect();
+        let subjects = set_of(named.map(|entry| (entry.kept.partner, entry.person.subject.clone(), self.scope(entry))));
         check_limit(subjects.len(), SUBJECTS_MAX)?;
         let mut found = Findings::default();
         for (partner, subject, organiser) in subjects {
@@ -234,7 +229,7 @@ impl Search {
     async fn add_matches(
         &self,
         wanted: &Criterion,
-        events: Vec<u64>,
+        events: Vec<SaleId>,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
         tracing::debug!(target: LOG_TARGET, "searching {} events", events.len());
@@ -252,7 +247,7 @@ impl Search {
     /// Without a master key, this finds nothing in an event without personal data, and fails for any other event.
     async fn in_event(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         master: Option<&MasterKeys>,
         wanted: &Criterion,
     ) -> Result<Findings, SearchFailure> {
@@ -286,8 +281,7 @@ impl Search {
                 if found.incomplete.is_empty() {
                     findings.incomplete.remove(&event_id);
                 }
-                let entries = found.entries.into_iter();
-                findings.entries.extend(entries.filter(|(_, entry)| self.is_visible(entry)));
+                findings.entries.extend(found.entries.into_iter().filter(|(_, entry)| self.is_visible(entry)));
                 check_limit(findings.entries.len(), ENTRIES_MAX)?;
             }
             Ok(())
@@ -299,7 +293,7 @@ impl Search {
     /// Boxed, so that it is compiled here, and not in each crate that searches.
     fn tagged<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         master: Option<&'a MasterKeys>,
         wanted: &'a Criterion,
         tag: Option<Tag>,
@@ -313,7 +307,7 @@ impl Search {
                 _ => (Vec::new(), u32::MAX),
             };
             let mut request = FindEnvelopesRequest {
-                event_id,
+                event_id: event_id.0,
                 master: master.map_or(0, MasterKeys::id),
                 partner_id: self.partner.map(|partner| partner.0),
                 tag: tag.into(),
@@ -377,7 +371,7 @@ fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
 /// keys could neither export nor erase. A missing key is created only if every event reports that it has no data.
 pub async fn encrypt_person(
     router: Arc<dyn Router>,
-    event_id: u64,
+    event_id: SaleId,
     partner: PartnerId,
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
@@ -395,7 +389,7 @@ pub fn verified_master_keys(router: Arc<dyn Router>) -> BoxFuture<'static, Resul
             let deadline = Instant::now() + KEY_CHECK_TIMEOUT;
             let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
             // The probe matches nothing, but an event that uses another key rejects it.
-            let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
+            let (master, probe) = (file.read().ok(), Criterion::Entry(SaleId(0), u32::MAX));
             let queries = stream::iter(search.events.of(None))
                 .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
             let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
@@ -454,18 +448,18 @@ impl Findings {
     }
 
     /// Returns the audit commands that must be committed before the entries are shown.
-    pub fn audit_commands(&self) -> Vec<(u64, Service)> {
+    pub fn audit_commands(&self) -> Vec<(SaleId, Service)> {
         let reading = DisclosureKind::Export;
         let chunks = chunks(self.entries.keys()).into_iter();
         chunks.map(|(event_id, numbers)| (event_id, Service::NoteReading { reading, numbers })).collect()
     }
 
-    /// Files the entries' invoices, which an erasure must not outrun. Returns the last day on which any is kept.
+    /// Files the entries' invoices, which must happen before an erasure. Returns the last day on which any is kept.
     pub async fn keep_invoices(&self, router: &dyn Router) -> Result<Option<String>, SearchFailure> {
         let Some(customers) = Customers::of(router) else {
             return Ok(None);
         };
-        let mut billed = BTreeMap::<u64, Vec<OrderId>>::new();
+        let mut billed = BTreeMap::<SaleId, Vec<OrderId>>::new();
         for ((event_id, _), entry) in &self.entries {
             if !entry.person.invoice_to.is_empty() {
                 let orders = billed.entry(*event_id).or_default();
@@ -474,9 +468,9 @@ impl Findings {
         }
         let mut until = None;
         for (event_id, orders) in billed {
-            for (_, records) in customers.invoices_of(SaleId(event_id), orders, false).await? {
-                let last = records.last().filter(|it| !it.0.document.heading.is_test);
-                until = until.max(last.map(|it| crate::invoices::kept_until(&it.0.document)));
+            for (_, records) in customers.invoices_of(event_id, orders, false).await? {
+                let last = records.last().map(|(record, _)| &record.document).filter(|it| !it.heading.is_test);
+                until = until.max(last.map(|document| crate::invoices::kept_until(document)));
             }
         }
         Ok(until)
@@ -484,9 +478,9 @@ impl Findings {
 }
 
 /// An event ID with as many of its entry numbers as fit in one command.
-type Chunk = (u64, Vec<u32>);
+type Chunk = (SaleId, Vec<u32>);
 
-fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
+fn chunks<'a>(entries: impl IntoIterator<Item = &'a (SaleId, u32)>) -> Vec<Chunk> {
     let mut chunks: Vec<Chunk> = Vec::new();
     for (event_id, number) in entries {
         match chunks.last_mut() {
@@ -503,7 +497,11 @@ fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
 /// `done`, given as (event ID, log index), and the copies that moving the searched events has left in other groups.
 ///
 /// Fails while an event with personal data is being moved, because an erasure cannot reach its second copy.
-pub fn scrub_indexes(router: &dyn Router, findings: &Findings, done: &[(u64, u64)]) -> Result<Indexes, SearchFailure> {
+pub fn scrub_indexes(
+    router: &dyn Router,
+    findings: &Findings,
+    done: &[(SaleId, u64)],
+) -> Result<Indexes, SearchFailure> {
     let map = router.cluster().ok_or(SearchFailure::NotReady)?.map();
     let mut indexes = Indexes::new();
     let mut add = |group, index: u64| {
@@ -512,15 +510,16 @@ pub fn scrub_indexes(router: &dyn Router, findings: &Findings, done: &[(u64, u64
     };
     for (event_id, index) in done {
         let unread = || SearchFailure::Unread(*event_id);
-        let assigned = map.assignment(*event_id).ok_or_else(unread)?;
+        let assigned = map.assignment(event_id.0).ok_or_else(unread)?;
         add(assigned.group, assigned.group_index(*index).ok_or_else(unread)?);
     }
     // An assignment's `traces` are the log positions of the copies in their former groups.
-    for (event_id, assigned) in &map.assignments {
-        if findings.events.get(event_id) != Some(&true) {
+    for (id, assigned) in &map.assignments {
+        let event_id = SaleId(*id);
+        if findings.events.get(&event_id) != Some(&true) {
             continue;
         } else if assigned.moving.is_some() {
-            return Err(SearchFailure::Unread(*event_id));
+            return Err(SearchFailure::Unread(event_id));
         }
         for (group, index) in assigned.traces.iter() {
             add(*group, *index);

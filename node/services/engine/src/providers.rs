@@ -106,7 +106,6 @@ pub struct PageOptions {
     pub purchase: Purchase,
 }
 
-/// The reason that a provider's webhook is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WebhookError {
     #[error("{0}")]
@@ -209,10 +208,8 @@ impl Provider {
         let order = OrderId(id.order);
         let mut commands = Vec::with_capacity(1);
         for (remaining, charge) in (0..status.charges.len()).rev().zip(&status.charges) {
-            let reference = PaymentReference::new(charge.id.as_bytes());
-            let reference = reference.ok_or(WebhookError::Unreadable)?;
-            let amount = self.units.from_provider(&charge.currency, charge.amount);
-            let money = match amount {
+            let reference = PaymentReference::new(charge.id.as_bytes()).ok_or(WebhookError::Unreadable)?;
+            let money = match self.units.from_provider(&charge.currency, charge.amount) {
                 Some(amount) => Money::new(&charge.currency, amount),
                 // The amount is not a whole number of our minor units, so it must not match any price.
                 None => Money::new("", charge.amount),
@@ -229,17 +226,10 @@ impl Provider {
             commands.extend(refunds::failure_reason(order, &name, charge));
             // Refunds that were made directly at the provider.
             let outside = self.outside_refunds(order, &name, charge);
-            let ended = charge.refunds.iter().filter_map(|it| match it.state {
-                RefundState::Pending => None,
-                RefundState::Done => Some((it.number, true)),
-                RefundState::Failed => Some((it.number, false)),
-            });
-            commands.extend(ended.map(|(number, is_done)| Command::RecordRefund {
-                order,
-                charge: name.clone(),
-                number,
-                is_done,
-            }));
+            for refund in charge.refunds.iter().filter(|it| it.state != RefundState::Pending) {
+                let is_done = refund.state == RefundState::Done;
+                commands.push(Command::RecordRefund { order, charge: name.clone(), number: refund.number, is_done });
+            }
             if let Some(reported) = charge.dispute {
                 let convert =
                     |amount| self.units.from_provider(&charge.currency, amount).ok_or(WebhookError::Unreadable);
@@ -259,8 +249,7 @@ impl Provider {
             commands.push(Command::from(Service::NotePayment { order, provider: self.name, note }));
         }
         if !status.is_open && status.charges.is_empty() {
-            let provider = self.name;
-            commands.push(Command::ClosePayment { order, provider });
+            commands.push(Command::ClosePayment { order, provider: self.name });
         }
         Ok((id, commands))
     }
@@ -342,8 +331,7 @@ impl payment_worker::Providers for ProviderClient {
     }
 
     fn has_limits(&self, sale: SaleId) -> bool {
-        let providers = self.providers.of_event(sale);
-        providers.iter().any(|it| it.budget.is_limited())
+        self.providers.of_event(sale).iter().any(|it| it.budget.is_limited())
     }
 
     /// Returns the highest payment rate that keeps every provider within its limit. `recent` lists the providers that
@@ -358,7 +346,7 @@ impl payment_worker::Providers for ProviderClient {
                 chosen => chosen as f64 / recent.len() as f64,
             };
             let budget = &provider.budget;
-            let per_s = budget.payments_per_s(sale.0, is_admitting, Instant::now()) / share;
+            let per_s = budget.payments_per_s(sale, is_admitting, Instant::now()) / share;
             per_s.is_finite().then(|| (per_s * 60.0).ceil() as u32)
         });
         rates.min()
@@ -381,8 +369,7 @@ impl payment_worker::Providers for ProviderClient {
         if due.provider().is(built_in::NAME) {
             return Some(built_in::settle(due));
         }
-        let order = due.order().0;
-        let payment = PaymentId { event: sale.0, order };
+        let payment = PaymentId { event: sale.0, order: due.order().0 };
         let name = due.provider();
         let Some(provider) = self.providers.for_event(sale, name.as_str()) else {
             let reason = "the account was removed, or this node cannot open it";
@@ -451,14 +438,11 @@ impl ProviderClient {
         }
         let status: PaymentStatus = match due {
             // `Ask` polls the payment's status, or closes the payment if its time is over.
-            PaymentTask::Ask { is_over, .. } => {
-                let path = format!("{PAYMENTS}/{payment}");
-                if *is_over {
-                    let path = format!("{path}/close");
-                    self.request(provider, "POST", path, Bytes::new()).await?
-                } else {
-                    self.request(provider, "GET", path, Bytes::new()).await?
-                }
+            PaymentTask::Poll { is_over: true, .. } => {
+                self.request(provider, "POST", format!("{PAYMENTS}/{payment}/close"), Bytes::new()).await?
+            }
+            PaymentTask::Poll { is_over: false, .. } => {
+                self.request(provider, "GET", format!("{PAYMENTS}/{payment}"), Bytes::new()).await?
             }
             PaymentTask::Refund { reference, number, money, is_part, .. } => {
                 let refund = CreateRefund {
@@ -487,8 +471,8 @@ async fn settle_at(
 ) -> Result<PaymentStatus, Failure> {
     let terms = terms(payment, details.money, details.started_ms);
     match due {
-        PaymentTask::Ask { is_over: false, .. } => real.poll_status(terms).await,
-        PaymentTask::Ask { is_over: true, .. } => real.close(terms).await,
+        PaymentTask::Poll { is_over: false, .. } => real.poll_status(terms).await,
+        PaymentTask::Poll { is_over: true, .. } => real.close(terms).await,
         PaymentTask::Refund { reference, number, money, .. } => {
             let refund = RefundRequest {
                 terms,
@@ -507,7 +491,7 @@ pub fn terms(id: PaymentId, money: Money, started_ms: u64) -> PaymentTerms {
     PaymentTerms { id, amount: money.amount, currency: money.currency().to_owned(), started_s: started_ms / 1_000 }
 }
 
-/// Encodes a payment's options as a query string.
+/// Encodes options as a query string.
 pub fn options(named: &BTreeMap<&str, &str>) -> String {
     serde_urlencoded::to_string(named).unwrap_or_default()
 }

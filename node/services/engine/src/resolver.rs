@@ -1,7 +1,8 @@
-//! Starts the resolver in the actors that this node leads when it is due, and measures their pending work.
+//! Polls the actors that this node leads, sends each its due resolver command, and exports their pending work as
+//! metrics. The resolver settles messages and transactions between actors, for example after a forced takeover.
 //!
-//! Each actor stores whether it has dealt with the last forced takeover and reinstatement, so the next leader continues.
-//! An idle actor is read again only after it has applied an entry.
+//! Each actor stores its own progress, so the next leader continues. An idle actor is read again only after it has
+//! applied an entry.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -55,7 +56,7 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, 
     let (mut sweep, mut last_term) = (Sweep::<Reading>::default(), 0);
     loop {
         sleep(POLL_INTERVAL).await;
-        // It would redo or reverse the parts that are about to come back.
+        // The resolver would redo or reverse work that the reinstatement is about to restore.
         if cluster.is_reinstating() && sales.strong_count() > 0 {
             continue;
         }
@@ -113,7 +114,7 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
         && id.is_organiser()
     {
         let created = map.sales.values().rev().filter(|it| it.state != SaleState::Reserved);
-        let own = created.filter(|it| !it.test_mode && SaleId::of_organiser(&it.organiser, 0) == id);
+        let own = created.filter(|it| !it.test_mode && SaleId::of_organiser(&it.organiser) == id);
         events.extend(own.take(EVENTS_MAX).map(|it| SaleId(it.sale_id)));
     }
     if let Some(command) = &reading.due {
@@ -125,10 +126,10 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
     }
     // Work without a timestamp is as old as the first reading that had it.
     let undated = last.pending.iter().filter(|it| it.kind == PendingKind::Legacy);
-    let seen: BTreeMap<&[(SaleId, OrderId)], u64> =
+    let first_seen: BTreeMap<&[(SaleId, OrderId)], u64> =
         undated.filter_map(|it| Some((&it.orders[..], it.since_ms?))).collect();
     for work in &mut reading.pending {
-        let seen_ms = seen.get(&work.orders[..]).copied().unwrap_or(reading.now_ms);
+        let seen_ms = first_seen.get(&work.orders[..]).copied().unwrap_or(reading.now_ms);
         work.since_ms.get_or_insert(seen_ms);
     }
     reading

@@ -4,7 +4,7 @@
 //! therefore makes only a few changes a second, however many buyers wait.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
@@ -47,7 +47,7 @@ impl Revocations {
         claim: u64,
     ) -> Result<bool, NotRevoked> {
         let is_first = |map: &Map| map.revoked_tokens.claim(scope, id) == Some(claim);
-        let _place = self.enqueue(scope.revocation(id, expires_at_ms, claim))?;
+        let _queued = self.enqueue(scope.revocation(id, expires_at_ms, claim))?;
         let mut last_write = self.last_write.lock().await;
         if cluster.map().revoked_tokens.contains(scope, id) {
             return Ok(is_first(&cluster.map()));
@@ -56,36 +56,32 @@ impl Revocations {
             sleep_until(last + WRITE_EVERY).await;
         }
         *last_write = Some(Instant::now());
-        let revocations = self.waiting().by_number.values().copied().collect();
+        let revocations = lock(&self.waiting).by_number.values().copied().collect();
         let change = Change::RevokeTokens(RevokeTokens { now_ms: cluster.clock().confirmed_ms(), revocations });
         let map = cluster.change_map(change).await.map_err(|_| NotRevoked::NoLeader)?;
         Ok(is_first(&map))
     }
 
-    fn enqueue(&self, revocation: TokenRevocation) -> Result<Place<'_>, NotRevoked> {
-        let mut waiting = self.waiting();
+    fn enqueue(&self, revocation: TokenRevocation) -> Result<QueueEntry<'_>, NotRevoked> {
+        let mut waiting = lock(&self.waiting);
         if waiting.by_number.len() >= WAITING_MAX {
             return Err(NotRevoked::Busy);
         }
         let number = waiting.next_number;
         waiting.next_number += 1;
         waiting.by_number.insert(number, revocation);
-        Ok(Place { queue: self, number })
-    }
-
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        lock(&self.waiting)
+        Ok(QueueEntry { queue: self, number })
     }
 }
 
 /// Leaves the queue when its caller finishes or is cancelled.
-struct Place<'a> {
+struct QueueEntry<'a> {
     queue: &'a Revocations,
     number: u64,
 }
 
-impl Drop for Place<'_> {
+impl Drop for QueueEntry<'_> {
     fn drop(&mut self) {
-        self.queue.waiting().by_number.remove(&self.number);
+        lock(&self.queue.waiting).by_number.remove(&self.number);
     }
 }

@@ -34,12 +34,10 @@ pub struct EventEntry {
     pub listing: Option<Arc<PutListing>>,
 }
 
-/// The location of a sale's leader.
 pub enum LeaderLocation {
     Here,
     /// On the peer that this channel connects to.
     There(PeerChannel),
-    /// There is currently no leader.
     Nobody,
 }
 
@@ -62,7 +60,6 @@ pub trait Router: Send + Sync + 'static {
     }
     /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
-    /// Returns the location of the sale's leader.
     fn leader_location(&self, sale: SaleId) -> LeaderLocation;
     /// Returns whether the node has recovered and caught up.
     fn is_ready(&self) -> bool;

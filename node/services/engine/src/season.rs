@@ -1,5 +1,4 @@
-//! Finds the events of a season, and sends a season-ticket coordinator's commands to the others, through
-//! the gateway like any call.
+//! Finds the events of a season, and lets an actor's leader tasks send commands to other actors through the gateway.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -10,8 +9,8 @@ use onsale_actors::codec::record;
 use onsale_actors::relay::SaleClient;
 use onsale_cluster::Cluster;
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::command::{Request, Service};
+use onsale_core::ids::SaleId;
+use onsale_domain::command::Service;
 use onsale_domain::packages::seasons::StepReply;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{SaleState, SetSaleState};
@@ -23,14 +22,14 @@ use crate::gateway::Gateway;
 /// Long enough to outlast a leader election.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Returns the events of the season with this name, by date. They have the organiser and the mode of `like`.
-pub fn events<'a>(map: &'a Map, like: &SaleEntry, name: &str) -> Vec<&'a SaleEntry> {
+/// Returns the events of the named season that have the organiser and test mode of `event`, earliest first.
+pub fn events<'a>(map: &'a Map, event: &SaleEntry, name: &str) -> Vec<&'a SaleEntry> {
     if name.is_empty() {
         return Vec::new();
     }
     let mut events = Vec::from_iter(map.sales.values().filter(|it| {
         it.details.season == name
-            && (&it.organiser, it.test_mode) == (&like.organiser, like.test_mode)
+            && (&it.organiser, it.test_mode) == (&event.organiser, event.test_mode)
             && it.state != onsale_map::SaleState::Reserved
     }));
     events.sort_by_key(|it| it.starts_at_ms);
@@ -72,14 +71,7 @@ impl SaleClient for OtherEvents {
             let reply = crate::directory::deliver(&access.cluster, batch).await;
             return (reply, None);
         }
-        // The node itself sends this command, so it has no partner, channel or idempotency key.
-        let request = Request {
-            partner: PartnerId(0),
-            channel: ChannelId(0),
-            key: IdempotencyKey(0),
-            hash: 0,
-            command: command.clone().into(),
-        };
+        let request = crate::input::node_request(command.clone());
         let mut records = Vec::new();
         let (Some(access), Ok(())) = (self.0.upgrade(), record::encode(&request, &mut records)) else {
             return (StepReply::Nothing, None);

@@ -17,8 +17,11 @@ use xxhash_rust::xxh3::xxh3_128;
 /// The most seats in the cache. Each takes a few hundred bytes.
 const SEATS_MAX: usize = 400_000;
 
-/// A parsed layout with the hash of its packed bytes, and its timed products.
-type Cached = (u128, Arc<SeatMap>, Arc<[TimedProduct]>);
+struct Cached {
+    layout_hash: u128,
+    map: Arc<SeatMap>,
+    timed_products: Arc<[TimedProduct]>,
+}
 
 /// A layout with its parsed form. Keeping the bytes ensures that no other layout gets their address.
 type Latest = (Bytes, Arc<SeatMap>);
@@ -44,7 +47,7 @@ impl SeatNames {
     /// Like `map`, with the shortcut of `of_shared`.
     pub fn shared_map(&self, layout: &Bytes) -> Result<Arc<SeatMap>, LayoutError> {
         let latest = lock(&self.latest).clone();
-        if let Some((_, map)) = latest.filter(|it| std::ptr::eq(&it.0[..], &layout[..])) {
+        if let Some((_, map)) = latest.filter(|(bytes, _)| std::ptr::eq(&bytes[..], &layout[..])) {
             return Ok(map);
         }
         let map = self.map(layout)?;
@@ -55,19 +58,19 @@ impl SeatNames {
     /// Returns the timed products of a result of `map`, usually without visiting its sections.
     pub fn timed_products(&self, map: &Arc<SeatMap>) -> Arc<[TimedProduct]> {
         let recent = lock(&self.recent);
-        match recent.iter().rfind(|it| Arc::ptr_eq(&it.1, map)) {
-            Some((.., timed)) => Arc::clone(timed),
+        match recent.iter().rfind(|it| Arc::ptr_eq(&it.map, map)) {
+            Some(cached) => Arc::clone(&cached.timed_products),
             None => onsale_plan::slots::products(map).into(),
         }
     }
 
     pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutError> {
-        let hash = xxh3_128(layout);
+        let layout_hash = xxh3_128(layout);
         {
             let mut recent = lock(&self.recent);
-            let at = recent.iter().position(|(key, ..)| *key == hash);
+            let at = recent.iter().position(|it| it.layout_hash == layout_hash);
             if let Some(entry) = at.and_then(|at| recent.remove(at)) {
-                let map = Arc::clone(&entry.1);
+                let map = Arc::clone(&entry.map);
                 recent.push_back(entry);
                 return Ok(map);
             }
@@ -78,12 +81,12 @@ impl SeatNames {
         for seat in rows.flat_map(|row| &mut row.seats) {
             seat.guid = String::new();
         }
-        let timed = onsale_plan::slots::products(&map).into();
+        let timed_products = onsale_plan::slots::products(&map).into();
         let map = Arc::new(map);
         let mut recent = lock(&self.recent);
-        recent.push_back((hash, Arc::clone(&map), timed));
+        recent.push_back(Cached { layout_hash, map: Arc::clone(&map), timed_products });
         // Evict the least recently used layouts, but never the one just added.
-        while recent.len() > 1 && recent.iter().map(|it| seat_count(&it.1)).sum::<usize>() > SEATS_MAX {
+        while recent.len() > 1 && recent.iter().map(|it| seat_count(&it.map)).sum::<usize>() > SEATS_MAX {
             recent.pop_front();
         }
         Ok(map)
@@ -117,8 +120,7 @@ fn to_proto(named: Named<'_>) -> NamedSeats {
 
 /// Returns the name of a place as its plan prints it.
 pub fn place_name(map: &SeatMap, SeatRef { section, seat }: SeatRef) -> String {
-    let run = SeatRange { section, first: seat, count: 1 };
-    let names = seat_names(map, run);
+    let names = seat_names(map, SeatRange { section, first: seat, count: 1 });
     names.first().map(ToString::to_string).unwrap_or_default()
 }
 

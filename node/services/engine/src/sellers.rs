@@ -1,4 +1,4 @@
-//! Decides from the cluster map which partners may sell an event. Lists of events and the events themselves both follow it.
+//! Decides from the cluster map which partners may sell an event. Event lists and the sale actors apply the rule.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,25 +15,25 @@ use crate::shops::OWN_SHOP;
 /// The rule, for one version of the map at one time.
 pub struct SellerRule {
     map: Arc<Map>,
-    /// The partners of venues' own box offices, whose keys handle all orders, each with its organiser.
-    counters: BTreeSet<(u32, String)>,
-    /// The partners that have a key which is bound to an organiser, each with that organiser.
+    /// The partner ID and organiser of each key that may handle all orders, as at a venue's own box office.
+    box_offices: BTreeSet<(u32, String)>,
+    /// The partner ID and organiser of each key that is bound to an organiser.
     bound: BTreeSet<(u32, String)>,
 }
 
 impl SellerRule {
     pub fn new(map: Arc<Map>, now_ms: u64) -> SellerRule {
-        let (mut counters, mut bound) = (BTreeSet::new(), BTreeSet::new());
+        let (mut box_offices, mut bound) = (BTreeSet::new(), BTreeSet::new());
         for (partner, access) in map.keys.values().filter_map(|key| Some((key.partner, key.access.as_ref()?))) {
             let is_valid = access.from_ms <= now_ms && (access.until_ms == 0 || now_ms < access.until_ms);
             if is_valid && access.all_orders == Some(true) {
-                counters.insert((partner, access.organiser.clone()));
+                box_offices.insert((partner, access.organiser.clone()));
             }
             if is_valid && !access.organiser.is_empty() {
                 bound.insert((partner, access.organiser.clone()));
             }
         }
-        SellerRule { map, counters, bound }
+        SellerRule { map, box_offices, bound }
     }
 
     pub fn of(router: &dyn Router) -> SellerRule {
@@ -61,7 +61,7 @@ impl SellerRule {
             || self.is_built_in(partner)
             || is_invited()
             || self.needs_no_invitation(event, partner)
-            || self.counters.contains(&(partner, event.organiser.clone()))
+            || self.box_offices.contains(&(partner, event.organiser.clone()))
     }
 
     /// Returns whether a partner is admitted because its key is bound to the event's organiser. A withdrawn invitation
@@ -82,7 +82,7 @@ impl SellerRule {
             || self.map.sellers.shops.contains(&partner)
     }
 
-    /// Omits other organisers' agents, whose keys cannot reach the event.
+    /// Builds the rule for one sale actor. Omits other organisers' agents, whose keys cannot reach the event.
     fn sellers(&self, event: &SaleEntry, history: u64) -> Arc<Sellers> {
         let is_restricted = self.map.sellers.restricted.contains(&event.sale_id);
         let all = self.map.partners.keys().copied().chain([0, OWN_SHOP.0.into(), HOUSE_BOX_OFFICE.0]);
@@ -105,22 +105,25 @@ pub fn hides_draft(router: &dyn Router, event: SaleId, partner: PartnerId) -> bo
         return false;
     }
     // The shop reads a private sale for every visitor, so it is spared the pass over all keys.
-    let without_keys = SellerRule { map, counters: BTreeSet::new(), bound: BTreeSet::new() };
+    let without_keys = SellerRule { map, box_offices: BTreeSet::new(), bound: BTreeSet::new() };
     !without_keys.lists(event, partner) && !SellerRule::of(router).lists(event, partner)
 }
 
-/// Makes the events that this node leads follow its map.
+/// Supplies the rule to the events that this node leads. It is reused within one second and map version.
 pub fn enforce(router: &Arc<ClusterRouter>) {
     let weak = Arc::downgrade(router);
     router.sales.set_seller_source(Box::new(move |event: SaleId, known: Option<(u64, u64)>| {
         let router = weak.upgrade()?;
         let now_ms = router.sales.latest_ms();
+        let map = router.map()?;
+        let version = (map.version, now_ms / 1_000);
         // A map from before a restart must not undo a later decision.
-        let map = router.map().filter(|it| known != Some((it.version, now_ms / 1_000)) && router.are_known())?;
+        if known == Some(version) || !router.are_known() {
+            return None;
+        }
         let event = map.sales.get(&event.0)?;
         let history = crate::account::history(Router::cluster(&*router)?)?;
-        let sellers = SellerRule::new(Arc::clone(&map), now_ms).sellers(event, history);
-        Some(((map.version, now_ms / 1_000), sellers))
+        Some((version, SellerRule::new(Arc::clone(&map), now_ms).sellers(event, history)))
     }));
 }
 
@@ -146,7 +149,7 @@ mod tests {
         let mut map = Map::default();
         map.keys.insert(key.key_id.clone(), key);
         let map = Arc::new(map);
-        let count = |now_ms| SellerRule::new(Arc::clone(&map), now_ms).counters.len();
+        let count = |now_ms| SellerRule::new(Arc::clone(&map), now_ms).box_offices.len();
         assert_eq!([9, 10, 19, 20].map(count), [0, 1, 1, 0]);
     }
 }

@@ -28,7 +28,6 @@ pub use self::watch::Watch;
 const RETRY_MS: u32 = 2_000;
 const RATIONED_RETRY_MS: u32 = 250;
 
-/// The refusal of one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shed {
     pub class: Class,

@@ -43,8 +43,7 @@ impl Shops {
     }
 
     pub(crate) fn has_any_public(&self) -> bool {
-        let all = lock(&self.0);
-        all.iter().any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
+        lock(&self.0).iter().any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
     }
 
     /// Returns the shops that can show a partner's orders at an organiser, latest first, each with whether it is running.
@@ -79,13 +78,10 @@ pub const OWN_SHOP: (u16, &str) = (60_000, "Onsale shop");
 
 /// Returns whether a partner is Onsale's own shop, which also shows buyers what the box office has sold them.
 pub fn is_own_shop(cluster: Option<&Cluster>, partner: PartnerId) -> bool {
+    let (id, name) = OWN_SHOP;
     // A partner from before release 0.3 may have the ID.
-    let has_name = |cluster: &Cluster| {
-        let map = cluster.map();
-        let stored = map.partners.get(&partner.0);
-        stored.is_some_and(|it| it.name == OWN_SHOP.1)
-    };
-    partner.0 == u32::from(OWN_SHOP.0) && cluster.is_some_and(has_name)
+    partner.0 == u32::from(id)
+        && cluster.is_some_and(|cluster| cluster.map().partners.get(&partner.0).is_some_and(|it| it.name == name))
 }
 
 /// Forwards an announcement to the other nodes. Failures are ignored, because announcements are repeated.

@@ -7,7 +7,7 @@ use onsale_core::inventory::{SLOTS_MAX, Slot};
 use onsale_core::product::ProductKind;
 use onsale_domain::Sale;
 
-/// The slots with tickets that the summary of a long calendar counts: at least a week of quarter hours by day.
+/// How many upcoming slots with tickets the summary of a long calendar counts: a week of daytime quarter hours.
 const OUTLOOK_SLOTS: usize = 400;
 
 /// Some of a sale's slots, by day at the venue.
@@ -57,13 +57,17 @@ impl<'a> Calendar<'a> {
     /// Returns the slots of a day, and one for each other day that its month's page links to.
     fn page(&self, day: Option<Date>) -> Option<Vec<&'a Slot>> {
         let sample = |slots: &'a [Slot]| self.first_with_tickets(slots).or(slots.first());
-        let day = day.filter(|day| !self.split(*day, *day)[1].is_empty());
+        let slots_of = |day: Date| {
+            let [_, within, _] = self.split(day, day);
+            within
+        };
+        let day = day.filter(|day| !slots_of(*day).is_empty());
         let day = day.or_else(|| Some(self.day_of(sample(self.slots)?)))?;
         let [before, month, after] = self.split(day.first_of_month(), day.last_of_month());
-        let mut page = Vec::from_iter(self.split(day, day)[1]);
+        let mut page = Vec::from_iter(slots_of(day));
         page.extend(self.days(month).into_iter().filter_map(|(_, slots)| sample(slots)));
         let nearest = before.last().into_iter().chain(after.first()).map(|it| self.day_of(it));
-        page.extend(nearest.filter_map(|day| sample(self.split(day, day)[1])));
+        page.extend(nearest.filter_map(|day| sample(slots_of(day))));
         Some(page)
     }
 }

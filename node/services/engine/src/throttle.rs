@@ -18,7 +18,7 @@ impl Throttle {
 
     /// Returns `None` if `limit` is reached. Otherwise returns and resets the number of items suppressed so far.
     pub fn try_acquire(&mut self, limit: u32, now: Instant) -> Option<u64> {
-        self.admits(limit, now).then(|| self.take_left_out())
+        self.admits(limit, now).then(|| self.take_suppressed())
     }
 
     /// Like [`Throttle::try_acquire`], but leaves the suppressed count to be taken later.
@@ -40,8 +40,7 @@ impl Throttle {
         self.allowed = self.allowed.saturating_sub(1);
     }
 
-    /// Returns and resets the number of suppressed items.
-    pub fn take_left_out(&mut self) -> u64 {
+    pub fn take_suppressed(&mut self) -> u64 {
         std::mem::take(&mut self.suppressed)
     }
 }

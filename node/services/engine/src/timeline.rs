@@ -1,8 +1,7 @@
-//! Indexes the events by organiser and time, so that a request reads those that concern it and not all past ones.
+//! An in-memory index of events by organiser and time, so that lists and reports need not read every past event.
 //!
-//! An event is *finished* if it is closed and archived on this node, its summary cannot change with time, and nothing in
-//! it needs attention. Every other event is *current*, including one that has no replica here. Each read first applies
-//! the changes of the map and the archive since the last one, so the index is as up to date as this node's replicas.
+//! An event is *finished* if it is closed, archived on this node with a final summary, and has no open problems. Every
+//! other event is *current*, including one that has no replica here. The index is updated before each read.
 
 mod index;
 
@@ -36,12 +35,12 @@ pub(crate) struct Timeline(Mutex<State>);
 #[derive(Default)]
 struct State {
     index: EventIndex,
+    /// How far the index has read the change lists of the cluster map and of the archive.
     map_position: u64,
     archive_position: u64,
-    /// The groups whose replicas on this node have caught up.
-    groups: BTreeSet<GroupId>,
-    /// The archived events whose summaries may become final without notice.
-    provisional: Vec<u64>,
+    caught_up_groups: BTreeSet<GroupId>,
+    /// Archived events without a final summary. No change announces one, so every read checks them again.
+    to_recheck: Vec<SaleId>,
 }
 
 /// The index, and the map that it describes. It holds a lock, so keep it briefly and take only one at a time.
@@ -60,33 +59,36 @@ impl Deref for View<'_> {
 
 impl View<'_> {
     /// Returns the entries of these events, in reverse order.
-    pub fn newest_first(&self, ids: Vec<u64>) -> Vec<SaleEntry> {
-        ids.iter().rev().filter_map(|id| self.map.sales.get(id)).cloned().collect()
+    pub fn newest_first(&self, ids: Vec<SaleId>) -> Vec<SaleEntry> {
+        ids.iter().rev().filter_map(|id| self.map.sales.get(&id.0)).cloned().collect()
     }
 }
 
 impl Timeline {
+    /// Reindexes the events that have changed since the last call, and returns the index.
     pub(crate) fn view(&self, cluster: &Cluster, sales: &Sales) -> View<'_> {
         let mut state = lock(&self.0);
-        let mut changed = set_of(std::mem::take(&mut state.provisional));
-        // These are about to be loaded. One that is loaded before this check is among the archive's changes below.
-        let is_waking = |it: &SaleHandle| it.unapplied_entries() > 0 && it.is_archived();
-        changed.extend(sales.active().into_iter().filter(is_waking).map(|it| it.id().0));
-        let archived = sales.archive_changes(&mut state.archive_position);
-        let (map, listed) = cluster.map_with_changes(&mut state.map_position);
-        let groups = map.groups.keys().copied();
-        let groups = set_of(groups.filter(|it| cluster.has_caught_up(*it)));
-        match archived.zip(listed) {
-            Some((archived, listed)) if groups == state.groups => changed.extend(archived.into_iter().chain(listed)),
-            _ => {
-                (state.index, state.groups) = (EventIndex::default(), groups);
-                changed = map.sales.keys().copied().collect();
-            }
+        let mut changed = set_of(std::mem::take(&mut state.to_recheck));
+        // A new log entry brings an event back from the archive. One that is already back is in `archive_changes`.
+        let is_about_to_load = |it: &SaleHandle| it.unapplied_entries() > 0 && it.is_archived();
+        changed.extend(sales.active().into_iter().filter(is_about_to_load).map(|it| it.id()));
+        let archive_changes = sales.archive_changes(&mut state.archive_position);
+        let (map, map_changes) = cluster.map_with_changes(&mut state.map_position);
+        let caught_up_groups = set_of(map.groups.keys().copied().filter(|it| cluster.has_caught_up(*it)));
+        if let (Some(archive_changes), Some(map_changes)) = (archive_changes, map_changes)
+            && caught_up_groups == state.caught_up_groups
+        {
+            changed.extend(archive_changes.into_iter().chain(map_changes).map(SaleId));
+        } else {
+            // The changes are not all known, so rebuild the index.
+            state.index = EventIndex::default();
+            state.caught_up_groups = caught_up_groups;
+            changed = map.sales.keys().map(|id| SaleId(*id)).collect();
         }
         for id in changed {
             state.index.remove(id);
-            if let Some(entry) = map.sales.get(&id) {
-                let finished = state.finished(entry, sales);
+            if let Some(entry) = map.sales.get(&id.0) {
+                let finished = state.check_finished(entry, sales);
                 state.index.insert(entry, finished);
             }
         }
@@ -95,12 +97,13 @@ impl Timeline {
 }
 
 impl State {
-    fn finished(&mut self, entry: &SaleEntry, sales: &Sales) -> Option<Finished> {
+    /// Returns `None` for a current event.
+    fn check_finished(&mut self, entry: &SaleEntry, sales: &Sales) -> Option<Finished> {
         let sale = sales.get(SaleId(entry.sale_id))?;
-        if sale.group() != entry.group || !self.groups.contains(&entry.group) || !sale.is_archived() {
+        if sale.group() != entry.group || !self.caught_up_groups.contains(&entry.group) || !sale.is_archived() {
             return None;
         }
-        let read = |summary: &ArchiveSummary| {
+        let if_finished = |summary: &ArchiveSummary| {
             let is_done = summary.sale.phase == EventPhase::Closed && summary.attention.iter().all(|it| *it == 0);
             let business = summary.business().filter(|_| is_done)?;
             Some(Finished {
@@ -110,10 +113,12 @@ impl State {
                 business: Arc::downgrade(business),
             })
         };
-        let finished = sale.archived_summary(read).filter(|_| sale.unapplied_entries() == 0);
-        if finished.is_none() {
-            self.provisional.push(entry.sale_id);
+        match sale.archived_summary(if_finished) {
+            Some(finished) if sale.unapplied_entries() == 0 => finished,
+            _ => {
+                self.to_recheck.push(sale.id());
+                None
+            }
         }
-        finished.flatten()
     }
 }

@@ -10,7 +10,7 @@ pub mod forecast;
 mod metrics;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_actors::Sales;
@@ -100,9 +100,9 @@ impl WaitTimes {
         })
     }
 
-    /// Records the total number of admissions so far, and returns the admission rate.
+    /// Records the number of visitors admitted so far, and returns the admission rate.
     pub fn flow(&self, sale: SaleId, now: Instant, released: u64) -> Option<AdmissionRate> {
-        self.forecasts.look(sale, now, released)
+        self.forecasts.record(sale, now, released)
     }
 
     /// Returns the expected wait of a visitor who joins now, behind everyone else, as in the slowest lane. Returns
@@ -121,7 +121,7 @@ impl WaitTimes {
 
     /// Picks one of `visitors` to track, if a sample is due. Returns it with its index.
     pub fn sample_visitor(&self, sale: SaleId, now: Instant, visitors: &[Visitor]) -> Option<(usize, Visitor)> {
-        let mut tracked = self.lock();
+        let mut tracked = lock(&self.tracked);
         let current = tracked.sales.get(&sale);
         let is_due = current.is_none_or(|it| now >= it.next_sample_at && it.quotes.len() < PER_SALE_MAX);
         if !is_due || tracked.total >= TOTAL_MAX {
@@ -149,7 +149,7 @@ impl WaitTimes {
         if !is_waiting || quote.wait < WAIT_MIN {
             return;
         }
-        let mut tracked = self.lock();
+        let mut tracked = lock(&self.tracked);
         let Tracked { sales, total, .. } = &mut *tracked;
         let sample = sales.entry(sale).or_insert_with(|| Sample { quotes: Vec::new(), next_sample_at: now });
         // Another visitor may have been picked while this one's status was being read.
@@ -178,7 +178,7 @@ impl WaitTimes {
 
     /// Returns the tracked visitors by sale. Also drops sales that have none, once their sampling interval has passed.
     fn visitors(&self, now: Instant) -> Vec<(SaleId, Vec<Visitor>)> {
-        let mut tracked = self.lock();
+        let mut tracked = lock(&self.tracked);
         let sales = &mut tracked.sales;
         sales.retain(|_, sample| !sample.quotes.is_empty() || now < sample.next_sample_at);
         let visitors = |sample: &Sample| Vec::from_iter(sample.quotes.iter().map(|it| it.visitor));
@@ -188,7 +188,7 @@ impl WaitTimes {
 
     /// Stops tracking a sale that has left this node.
     fn forget(&self, sale: SaleId) {
-        let mut tracked = self.lock();
+        let mut tracked = lock(&self.tracked);
         if let Some(sample) = tracked.sales.remove(&sale) {
             tracked.total -= sample.quotes.len();
         }
@@ -196,7 +196,7 @@ impl WaitTimes {
 
     /// Records the waits that have ended. `places` has the statuses of `visitors`, in the same order.
     fn update(&self, sale: SaleId, now: Instant, visitors: &[Visitor], places: &QueuePositions) {
-        let mut tracked = self.lock();
+        let mut tracked = lock(&self.tracked);
         let Tracked { sales, total, .. } = &mut *tracked;
         let Some(sample) = sales.get_mut(&sale) else {
             return;
@@ -219,10 +219,6 @@ impl WaitTimes {
                 Outcome::Unknown => {}
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Tracked> {
-        lock(&self.tracked)
     }
 }
 

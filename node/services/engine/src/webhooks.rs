@@ -1,6 +1,5 @@
-//! The partners' own webhooks. Each is a position in its partner's feed, stored in the cluster map, so nothing queues.
-//!
-//! Any node serves the partner's `requests`. The root group's leader runs the `delivery`, with its `retries`.
+//! Webhooks that partners register to receive their feed. The cluster map stores each one's position in the feed, so no
+//! queue is needed. Any node serves the management `requests`, and the root group's leader runs the `delivery`.
 
 mod delivery;
 mod requests;

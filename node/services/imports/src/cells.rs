@@ -3,16 +3,17 @@
 use onsale_api::imports::RowError;
 use onsale_api::privacy::Person;
 use onsale_core::price::{List, TICKETS_MAX};
+use onsale_domain::administration::import::barcode_key;
 use onsale_prices::Currency;
 use onsale_sheets::Row;
 use onsale_units::message;
 use onsale_units::text::{is_forbidden, words};
 
 const TEXT_BYTES_MAX: usize = 200;
+const BARCODE_MIN: usize = 4;
 /// Placeholders that mean that a cell has no value.
 const BLANKS: [&str; 9] = ["-", "--", "–", "—", "n/a", "#n/a", "null", "none", "无"];
 
-/// Returns a field's text, or an empty string for a placeholder such as `n/a`.
 pub(crate) fn value<'a>(row: &Row<'a>, field: &str) -> &'a str {
     unless_blank(row.text(field))
 }
@@ -27,7 +28,7 @@ pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, RowErro
     if text.len() > TEXT_BYTES_MAX {
         return Err((field, message!("import.long", TEXT_BYTES_MAX)));
     }
-    if text.contains(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER) {
+    if text.contains(|c| is_forbidden(c) || c == char::REPLACEMENT_CHARACTER) {
         return Err((field, message!("import.unreadable")));
     }
     Ok(text)
@@ -36,7 +37,7 @@ pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, RowErro
 /// Returns a value that must be exact, such as a barcode. Fails if the spreadsheet may have rounded it.
 pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, RowError> {
     let text = value(row, field);
-    let is_digits = |text: &str| text.bytes().all(|it| it.is_ascii_digit());
+    let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     // Programs that hold numbers as floats write `1234.0`, which is exact up to 15 digits.
     let whole = text.split_once(['.', ',']).filter(|(whole, zeros)| is_digits(whole) && matches!(*zeros, "0" | "00"));
     let is_number = whole.is_some() || row.cell(field).is_some_and(|cell| !cell.is_exact);
@@ -49,6 +50,18 @@ pub(crate) fn code<'a>(row: &Row<'a>, field: &'static str) -> Result<&'a str, Ro
         return Err((field, message!("import.rounded", text)));
     }
     Ok(text)
+}
+
+/// Returns the key of the row's barcode, if it has one. Fails if the barcode is easy to guess.
+pub(crate) fn barcode(row: &Row<'_>) -> Result<Option<u64>, RowError> {
+    let text = code(row, "barcode")?;
+    if text.is_empty() {
+        return Ok(None);
+    }
+    if text.len() < BARCODE_MIN || text.bytes().all(|byte| byte == b'0') {
+        return Err(("barcode", message!("import.guess", format!("{text:.40}"), BARCODE_MIN)));
+    }
+    Ok(Some(barcode_key(text)))
 }
 
 /// Parses a number of tickets. "Yes" counts as 1 and "no" as 0, and a blank cell gives `None`.
@@ -87,11 +100,7 @@ pub(crate) fn amount(row: &Row<'_>, field: &'static str, currency: &Currency) ->
     match parsed {
         Ok(amount) if amount % currency.step == 0 => Ok(Some(amount)),
         Ok(_) => Err((field, message!("import.step", text, currency.format_amount(currency.step)))),
-        Err(_) => {
-            let example = currency.format_amount(1_250);
-            let error = message!("import.amount", text, currency.code, example);
-            Err((field, error))
-        }
+        Err(_) => Err((field, message!("import.amount", text, currency.code, currency.format_amount(1_250)))),
     }
 }
 
@@ -112,8 +121,8 @@ pub(crate) fn person(row: &Row<'_>, has_surnames: bool) -> Result<Person, RowErr
     let contains = |field| {
         let part = value(row, field);
         // Chinese, Japanese and Korean names have no spaces.
-        words(part).first().is_some_and(|it| words(&name).contains(it))
-            || part.starts_with(|it: char| it >= '\u{3040}') && name.contains(part)
+        words(part).first().is_some_and(|word| words(&name).contains(word))
+            || part.starts_with(|c: char| c >= '\u{3040}') && name.contains(part)
     };
     if has_surnames || !contains("first_name") && !contains("last_name") {
         name = identifying_name(row)?;

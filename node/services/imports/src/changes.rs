@@ -41,7 +41,7 @@ pub struct Seller {
 pub struct Changes {
     pub(crate) seller: Seller,
     pub(crate) card_issuer: Option<SaleId>,
-    pub(crate) by_event: BTreeMap<u64, Vec<PlannedItem>>,
+    pub(crate) by_event: BTreeMap<SaleId, Vec<PlannedItem>>,
 }
 
 pub(crate) struct PlannedItem {
@@ -62,8 +62,8 @@ pub(crate) fn too_many_error() -> Message {
 }
 
 /// Maps each event's ID to the event and its seat index. Events with equal plans share an index.
-pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<SeatIndex>)> {
-    let mut by_id = BTreeMap::<u64, (&Event, Arc<SeatIndex>)>::new();
+pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<SaleId, (&Event, Arc<SeatIndex>)> {
+    let mut by_id = BTreeMap::<SaleId, (&Event, Arc<SeatIndex>)>::new();
     for event in events {
         let mut earlier = by_id.values();
         let seats = match earlier.find(|(other, _)| other.map.sections == event.map.sections) {
@@ -75,7 +75,6 @@ pub(crate) fn with_seat_indexes(events: &[Event]) -> BTreeMap<u64, (&Event, Arc<
     by_id
 }
 
-/// Names a performance by its start, or else by its name.
 pub(crate) fn label(performance: &Performance) -> String {
     performance.starts_at.map_or_else(|| performance.name.clone(), |start| start.strftime("%Y-%m-%d %H:%M").to_string())
 }
@@ -98,26 +97,23 @@ impl Changes {
         Changes { seller, card_issuer: None, by_event: BTreeMap::new() }
     }
 
-    pub(crate) fn add(&mut self, event_id: u64, planned: PlannedItem) {
+    pub(crate) fn add(&mut self, event_id: SaleId, planned: PlannedItem) {
         self.by_event.entry(event_id).or_default().push(planned);
     }
 
     /// Tries the items on copies of the sales, and reports those that would be rejected.
     pub(crate) fn dry_run(&self, events: Vec<Event>, report: &mut ImportReport) {
-        for event in events {
-            let (performance, sale, map) = (event.performance, event.sale, event.map);
-            let planned = self.by_event.get(&performance.event_id);
-            let planned = planned.into_iter().flatten();
-            let planned = Vec::from_iter(planned.filter(|it| !matches!(it.item, Item::Holder { .. })));
+        for Event { performance, sale, map } in events {
+            let planned = self.by_event.get(&performance.event_id).into_iter().flatten();
+            let planned = Vec::from_iter(planned.filter(|entry| !matches!(entry.item, Item::Holder { .. })));
             if sale.after_sale_header().status == EventStatus::Cancelled && !planned.is_empty() {
                 report.add_file_error(message!("import.cancelled", label(&performance)));
             }
-            for (index, rejection) in sale.dry_run_import(planned.iter().map(|it| &it.item)) {
+            for (index, rejection) in sale.dry_run_import(planned.iter().map(|entry| &entry.item)) {
                 let PlannedItem { row, seat_rows, .. } = planned[index];
                 match rejection {
                     Rejection::SeatTaken { seat, .. } | Rejection::SeatBlocked { seat, .. } => {
-                        let source = seat_rows.iter().find(|(it, _)| *it == seat);
-                        let row = source.map_or(row, |(_, row)| row);
+                        let row = seat_rows.iter().find(|(listed, _)| *listed == seat).map_or(row, |(_, row)| row);
                         report.add_row_error(*row, taken_error(&map, &performance, seat));
                     }
                     // These errors concern the whole row, so they name no column.

@@ -1,7 +1,7 @@
 //! Decides what each column of a file holds, and from that which rows are valid.
 //!
-//! A column gets its field from, in rising precedence: its heading, one of the known `layouts`, the organiser's mapping,
-//! and the option `columns`. Those that remain `unknown` are judged by their values.
+//! A column gets its field from, in rising precedence: its heading, one of the known `layouts`, the organiser's
+//! mapping, and the option `columns`. The module `unknown` judges the remaining columns by their values.
 
 mod layouts;
 mod unknown;
@@ -53,9 +53,9 @@ pub(crate) struct Columns {
     mapping: Mapping,
     /// The field of each column that has one, or `IGNORE`.
     fields: BTreeMap<u32, &'static str>,
-    /// The meaning of each value in the columns of statuses.
+    /// For each status column, whether each of its values makes a row valid. `None` if that is undecided.
     statuses: BTreeMap<u32, BTreeMap<String, Option<bool>>>,
-    /// The values that stop a row, in the columns about which nobody has decided.
+    /// For each undecided column, the suspicious values. A row with one fails until the user maps the column.
     doubts: BTreeMap<u32, BTreeSet<String>>,
 }
 
@@ -64,7 +64,6 @@ fn text_in<'a>(row: &Row<'a>, column: u32) -> &'a str {
     cell.map_or("", |cell| unless_blank(&cell.text))
 }
 
-/// Returns the cells of each column that are not blank.
 fn cells_by_column(table: &Table) -> BTreeMap<u32, Vec<&str>> {
     let mut columns = BTreeMap::<u32, Vec<&str>>::new();
     for cell in table.rows().flat_map(|row| row.cells) {
@@ -76,8 +75,7 @@ fn cells_by_column(table: &Table) -> BTreeMap<u32, Vec<&str>> {
 }
 
 fn headings(table: &Table) -> BTreeMap<u32, String> {
-    let headings = table.headings().into_iter();
-    headings.map(|(at, text)| (at, format!("{text:.100}"))).collect()
+    table.headings().into_iter().map(|(at, text)| (at, format!("{text:.100}"))).collect()
 }
 
 fn width(headings: &BTreeMap<u32, String>) -> u32 {
@@ -123,7 +121,7 @@ impl Columns {
         // The mapping that came with the file goes last, so that it can take a field from a saved column.
         for chosen in [&columns.mapping.clone(), &source.mappings.given] {
             for (column, field) in &chosen.columns {
-                columns.assign(*column, names.iter().copied().find(|it| it == field).unwrap_or(IGNORE));
+                columns.assign(*column, names.iter().copied().find(|name| name == field).unwrap_or(IGNORE));
             }
         }
         columns.apply_option(source.columns.unwrap_or_default(), &names)?;
@@ -134,9 +132,9 @@ impl Columns {
         let mut report = ImportReport::from_table(&columns.table, source.fields);
         report.notes.extend(notes);
         if let Some(saved) = source.mappings.saved.get(&layout) {
-            let named = columns.headings.keys().filter(|it| saved.field(**it) == Some(IGNORE));
-            let ignored = named.filter(|it| columns.fields.get(*it) == Some(&IGNORE));
-            let ignored = Vec::from_iter(ignored.map(|it| columns.name(*it)));
+            let named = columns.headings.keys().filter(|column| saved.field(**column) == Some(IGNORE));
+            let ignored = named.filter(|column| columns.fields.get(*column) == Some(&IGNORE));
+            let ignored = Vec::from_iter(ignored.map(|column| columns.name(*column)));
             if !ignored.is_empty() {
                 report.notes.push(message!("import.saved_left_out", ignored.join(", ")));
             }
@@ -145,7 +143,7 @@ impl Columns {
             is_saved: source.mappings.saved.contains_key(&layout),
             layout,
             fields: names.into_iter().map(Into::into).collect(),
-            columns: columns.headings.keys().map(|it| columns.describe(*it)).collect(),
+            columns: columns.headings.keys().map(|column| columns.describe(*column)).collect(),
             ..Proposal::default()
         };
         Ok((columns, report))
@@ -155,12 +153,12 @@ impl Columns {
     pub(crate) fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
         let meanings = || self.statuses.iter().map(|(column, all)| (*column, all[text_in(row, *column)]));
         let mut flags = self.fields.iter().filter(|(_, field)| **field == SKIP_IF_SET);
-        if meanings().any(|(_, it)| it == Some(false)) || flags.any(|(column, _)| status::is_set(text_in(row, *column)))
-        {
+        let is_invalid = meanings().any(|(_, is_valid)| is_valid == Some(false));
+        if is_invalid || flags.any(|(column, _)| status::is_set(text_in(row, *column))) {
             return Ok(true);
         }
-        if let Some((column, _)) = meanings().find(|(_, it)| it.is_none()) {
-            let field = Some(self.status_field()).filter(|it| self.table.column(it) == Some(column));
+        if let Some((column, _)) = meanings().find(|(_, is_valid)| is_valid.is_none()) {
+            let field = Some(self.status_field()).filter(|field| self.table.column(field) == Some(column));
             let error = match text_in(row, column) {
                 "" => message!("import.no_status", self.name(column)),
                 text => message!("import.status", text, self.name(column)),
@@ -175,9 +173,7 @@ impl Columns {
 
     /// Returns whether a row is skipped for its currency. Fails unless it is skipped or in the event's currency.
     pub fn is_foreign(&self, row: &Row<'_>, own: &Currency, report: &mut ImportReport) -> Result<bool, RowError> {
-        let Some(column) = self.table.column("currency") else {
-            return Ok(false);
-        };
+        let Some(column) = self.table.column("currency") else { return Ok(false) };
         let text = text_in(row, column);
         let is_code = onsale_units::currency::exponent(&text.to_uppercase()).is_some();
         let meaning = match self.mapping.meaning(column, text) {
@@ -188,7 +184,7 @@ impl Columns {
         };
         report.observe(column, text, meaning, || vec![own.code.clone(), SKIP.into()]);
         meaning
-            .map(|it| it == SKIP)
+            .map(|meaning| meaning == SKIP)
             .ok_or_else(|| ("currency", message!("import.currency", self.name(column), text, own.code)))
     }
 
@@ -202,11 +198,10 @@ impl Columns {
         };
         let mut named = heading.split([' ', '_', '(', ')', '[', ']', '（', '）']).filter(is_unit);
         // A title such as "All amounts in CZK" ends with the currency.
-        let titles = self.table.sheet.cells.iter().take_while(|it| it.row < self.table.header_row);
-        let has_foreign_title =
-            titles.filter_map(|it| it.text.trim_end_matches([')', '.']).rsplit([' ', '(']).next()).any(|it| {
-                onsale_units::currency::exponent(it).is_some() && !is_in("ALL TOP CUP BOB", it) && it != own.code
-            });
+        let titles = self.table.sheet.cells.iter().take_while(|cell| cell.row < self.table.header_row);
+        let has_foreign_title = titles
+            .filter_map(|title| title.text.trim_end_matches([')', '.']).rsplit([' ', '(']).next())
+            .any(|word| unknown::is_currency_code(word) && word != own.code);
         if named.any(|unit| !is_unit_of(unit, own))
             || has_foreign_title && self.table.has(field) && !self.table.has("currency")
         {
@@ -220,13 +215,11 @@ impl Columns {
     }
 
     pub(crate) fn heading_of(&self, field: &str) -> &str {
-        let heading = self.table.column(field).and_then(|it| self.headings.get(&it));
-        heading.map_or("", String::as_str)
+        self.table.column(field).and_then(|column| self.headings.get(&column)).map_or("", String::as_str)
     }
 
-    /// Names a column by its heading, or else by its number.
     fn name(&self, column: u32) -> String {
-        let heading = self.headings.get(&column).filter(|it| !it.is_empty());
+        let heading = self.headings.get(&column).filter(|heading| !heading.is_empty());
         heading.cloned().unwrap_or_else(|| column.to_string())
     }
 
@@ -238,27 +231,26 @@ impl Columns {
         let field = if field == STATUS { self.status_field() } else { field };
         let is_status = field == self.status_field();
         let is_single = !is_status && field != IGNORE && field != SKIP_IF_SET;
-        self.fields.retain(|_, it| !is_single || *it != field);
+        self.fields.retain(|_, other| !is_single || *other != field);
         self.fields.insert(column, field);
-        let is_first_status = is_status && self.table.column(field).is_none_or(|it| it == column);
+        let is_first_status = is_status && self.table.column(field).is_none_or(|first| first == column);
         self.table.assign(column, (is_single || is_first_status).then_some(field));
     }
 
     /// Returns whether the layout is known.
     fn apply_layout(&mut self, names: &[&'static str]) -> bool {
-        let Some(layout) = layouts::find(&self.headings) else {
-            return false;
-        };
+        let Some(layout) = layouts::find(&self.headings) else { return false };
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
         let has_status = names.contains(&self.status_field());
         for (column, heading) in &self.headings {
             let (heading, cells) = (fold(heading), cells.get(column).map_or(&[][..], Vec::as_slice));
             // In an export of several productions, a person chooses which to import.
-            let is_choice = layout.is_own && heading == "event" && cells.iter().any(|it| *it != cells[0]);
-            let field = layout.fields.iter().find(|it| it.0 == heading).map(|it| it.1);
+            let is_choice = layout.is_own && heading == "event" && cells.iter().any(|cell| *cell != cells[0]);
+            let field = layout.fields.iter().find(|(known, _)| *known == heading).map(|(_, field)| *field);
             // An answer's heading can repeat that of an earlier column.
-            let field = field.filter(|field| chosen.iter().all(|(_, it)| it != field)).or(is_choice.then_some(STATUS));
-            let field = field.filter(|it| !cells.is_empty() && (names.contains(it) || *it == STATUS && has_status));
+            let field = field.filter(|field| chosen.iter().all(|(_, taken)| taken != field));
+            let is_allowed = |field: &&'static str| names.contains(field) || *field == STATUS && has_status;
+            let field = field.or(is_choice.then_some(STATUS)).filter(|field| !cells.is_empty() && is_allowed(field));
             chosen.extend(field.or(layout.is_own.then_some(IGNORE)).map(|field| (*column, field)));
         }
         for (column, field) in chosen {
@@ -272,7 +264,7 @@ impl Columns {
         for pair in option.split_terminator(',') {
             let (field, column) = pair.trim().split_once(':').unwrap_or_default();
             let column = column.parse().ok().or_else(|| onsale_sheets::column_number(column));
-            let Some((column, field)) = column.zip(names.iter().copied().find(|it| *it == field)) else {
+            let Some((column, field)) = column.zip(names.iter().copied().find(|name| *name == field)) else {
                 return Err(Problem::bad_request(format!(
                     "columns: write FIELD:NUMBER or FIELD:LETTER. The fields are {}",
                     names.join(", ")
@@ -300,9 +292,11 @@ impl Columns {
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
         let (mut notes, mut left_out) = (Vec::new(), Vec::new());
         let balance = fold(self.heading_of("balance"));
-        let is_face_value = ["value", "amount", "wert", "betrag", "金额"].iter().any(|it| balance.starts_with(it));
-        chosen.extend(self.table.column("currency").filter(|it| !cells.contains_key(it)).map(|it| (it, IGNORE)));
-        for (column, heading) in self.headings.iter().filter(|(it, _)| !self.fields.contains_key(it)) {
+        let is_face_value = ["value", "amount", "wert", "betrag", "金额"].iter().any(|word| balance.starts_with(word));
+        chosen.extend(
+            self.table.column("currency").filter(|column| !cells.contains_key(column)).map(|column| (column, IGNORE)),
+        );
+        for (column, heading) in self.headings.iter().filter(|(column, _)| !self.fields.contains_key(column)) {
             let unknown = Unknown {
                 kind: self.kind,
                 heading,
@@ -332,7 +326,7 @@ impl Columns {
 
     fn read_statuses(&mut self) {
         let field = self.status_field();
-        for (column, _) in self.fields.iter().filter(|(_, it)| **it == field) {
+        for (column, _) in self.fields.iter().filter(|(_, other)| **other == field) {
             let values = set_of(self.table.rows().map(|row| text_in(&row, *column)));
             let is_confirming = unknown::is_confirming(&self.name(*column));
             let is_denying = unknown::is_denying(&self.name(*column));
@@ -360,13 +354,12 @@ impl Columns {
         for row in self.table.rows().take(rows) {
             let text = text_in(&row, number);
             let is_valid = statuses.and_then(|all| all[text]);
-            column.observe(text, is_valid.map(|it| if it { VALID } else { SKIP }));
+            column.observe(text, is_valid.map(|is_valid| if is_valid { VALID } else { SKIP }));
         }
         column
     }
 }
 
-/// Returns whether a text is the code or a sign of the currency.
 fn is_unit_of(text: &str, currency: &Currency) -> bool {
     text.eq_ignore_ascii_case(&currency.code)
         || !fold(text).is_empty()

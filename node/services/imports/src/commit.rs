@@ -1,5 +1,5 @@
-//! Streams an import to its events, and starts the transaction that decides it, as defined in `onsale_domain::administration::import`. If this
-//! node stops, the sales finish or roll back the import themselves.
+//! Streams an import to its events, and starts the transaction that decides it (see the domain's `import` module). If
+//! this node stops, the sales finish or roll back the import themselves.
 //!
 //! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat. In a
 //! [`StepReply`], `Nothing` means that no answer came, and `Gone` that the event was deleted.
@@ -42,16 +42,15 @@ struct Importer<'a> {
 
 impl Changes {
     /// Returns each event with the command that starts the import there. Send them in this order, before `submit`.
-    pub fn begin_commands(&self, id: u128) -> Vec<(u64, Service)> {
-        Vec::from_iter(self.by_event.keys().map(|event_id| {
-            let event = SaleId(*event_id);
+    pub fn begin_commands(&self, id: u128) -> Vec<(SaleId, Service)> {
+        Vec::from_iter(self.by_event.keys().map(|&event| {
             let step = Step::Begin { event, home: NO_HOME };
-            (*event_id, Service::Import { id, step })
+            (event, Service::Import { id, step })
         }))
     }
 
     fn first_event(&self) -> SaleId {
-        SaleId(self.by_event.keys().next().copied().unwrap_or_default())
+        self.by_event.keys().next().copied().unwrap_or_default()
     }
 
     /// Aborts an import that could not be started in all its events.
@@ -85,7 +84,7 @@ impl Changes {
 
 impl<'a> Importer<'a> {
     fn new(changes: &Changes, events: &'a dyn SaleClient, id: u128) -> Self {
-        let event_ids = changes.by_event.keys().copied().map(SaleId).collect();
+        let event_ids = changes.by_event.keys().copied().collect();
         Importer { events, event_ids, id }
     }
 
@@ -121,8 +120,7 @@ impl<'a> Importer<'a> {
 
     async fn stage_all(&self, changes: Changes) -> Result<Vec<StagedPart>, Rejection> {
         let (mut stages, mut heartbeats) = (Vec::new(), Vec::new());
-        for (event_id, planned) in changes.by_event {
-            let event = SaleId(event_id);
+        for (event, planned) in changes.by_event {
             stages.push(self.stage(event, planned, changes.seller.clone()));
             heartbeats.push(self.keep_alive(event));
         }
@@ -136,21 +134,14 @@ impl<'a> Importer<'a> {
     /// Stages an event's items. The next batch is encrypted while the previous one is in flight.
     async fn stage(&self, event: SaleId, planned: Vec<PlannedItem>, seller: Seller) -> Result<StagedPart, Rejection> {
         let named = NAMED_PER_EVENT_MAX.min(NAMED_MAX / self.event_ids.len());
-        let mut part = StagedPart {
-            event,
-            batches: 0,
-            orders: planned
-                .iter()
-                .filter_map(|it| match &it.item {
-                    Item::Order { order } => Some(order.id),
-                    _ => None,
-                })
-                .take(named)
-                .collect(),
-        };
+        let orders = planned.iter().filter_map(|entry| match &entry.item {
+            Item::Order { order } => Some(order.id),
+            _ => None,
+        });
+        let mut part = StagedPart { event, batches: 0, orders: orders.take(named).collect() };
         let encrypt = |mut rest: IntoIter<PlannedItem>| {
             let seller = seller.clone();
-            tokio::task::spawn_blocking(move || (next_batch(&mut rest, event.0, &seller), rest))
+            tokio::task::spawn_blocking(move || (next_batch(&mut rest, event, &seller), rest))
         };
         let mut next = encrypt(planned.into_iter());
         for batch in 0.. {
@@ -170,13 +161,12 @@ impl<'a> Importer<'a> {
 
     /// Sends a command to all events, without retries.
     async fn broadcast(&self, command: &Service) {
-        let requests = Vec::from_iter(self.event_ids.iter().map(|it| self.events.ask(*it, command)));
+        let requests = Vec::from_iter(self.event_ids.iter().map(|event| self.events.ask(*event, command)));
         join_all(requests).await;
     }
 }
 
-/// Takes the next batch of items, and encrypts their personal data.
-fn next_batch(rest: &mut IntoIter<PlannedItem>, event_id: u64, seller: &Seller) -> Result<Vec<Item>, Rejection> {
+fn next_batch(rest: &mut IntoIter<PlannedItem>, event_id: SaleId, seller: &Seller) -> Result<Vec<Item>, Rejection> {
     let (mut items, mut bytes) = (Vec::new(), Vec::new());
     while bytes.len() < BATCH_BYTES
         && let Some(PlannedItem { mut item, person, .. }) = rest.next()

@@ -28,28 +28,24 @@ pub(crate) fn check(
 ) {
     let (is_repeat, people) = unlisted_people(event, reference, listed, changes);
     let (event_id, unlisted) = (event.performance.event_id, people.len());
+    if unlisted == 0 {
+        return;
+    }
     let (mut by_email, mut by_name) = (HashMap::<_, Vec<_>>::new(), HashMap::<_, Vec<_>>::new());
     for person in people {
         let (name, email) = (fold(&person.name), person.mail.to_lowercase());
         by_email.entry(email.clone()).or_default().push(name.clone());
         by_name.entry(name).or_default().push(email);
     }
-    if unlisted == 0 {
-        return;
-    }
 
     let mut similar = Vec::new();
     for planned in changes.by_event.get(&event_id).into_iter().flatten() {
-        let (Item::Order { .. }, Some(person)) = (&planned.item, &planned.person) else {
-            continue;
-        };
+        let (Item::Order { .. }, Some(person)) = (&planned.item, &planned.person) else { continue };
         let (name, email) = (fold(&person.name), person.mail.to_lowercase());
         for (field, earlier, same, changed) in [("name", &by_email, &email, &name), ("email", &by_name, &name, &email)]
         {
-            let Some(earlier) = earlier.get(same).filter(|_| !same.is_empty()) else {
-                continue;
-            };
-            if is_repeat || earlier.iter().take(COMPARED_MAX).any(|it| resembles(it, changed)) {
+            let Some(earlier) = earlier.get(same).filter(|_| !same.is_empty()) else { continue };
+            if is_repeat || earlier.iter().take(COMPARED_MAX).any(|old| resembles(old, changed)) {
                 report.add_row_error(planned.row, (field, message!("import.corrected")));
             } else {
                 similar.push(planned.row);
@@ -71,17 +67,18 @@ pub(crate) fn check_seats(
     report: &mut ImportReport,
 ) {
     let planned = changes.by_event.get(&event.performance.event_id).into_iter().flatten();
-    let by_seat = Vec::from_iter(planned.filter(|it| {
-        matches!(&it.item, Item::Order { order }
-            if order.reference.as_bytes() == reference.as_bytes() && order.tickets.iter().all(|it| it.barcode == 0))
+    let by_seat = Vec::from_iter(planned.filter(|entry| {
+        let Item::Order { order } = &entry.item else { return false };
+        order.reference.as_bytes() == reference.as_bytes() && order.tickets.iter().all(|ticket| ticket.barcode == 0)
     }));
     if by_seat.is_empty() {
         return;
     }
     let (is_repeat, people) = unlisted_people(event, reference, listed, changes);
-    let names = set_of(people.iter().map(|it| fold(&it.name)).filter(|name| !name.is_empty()));
-    let moved = by_seat.iter().filter(|it| it.person.as_ref().is_some_and(|it| names.contains(&fold(&it.name))));
-    let rows = Vec::from_iter(moved.map(|it| it.row));
+    let names = set_of(people.iter().map(|person| fold(&person.name)).filter(|name| !name.is_empty()));
+    let moved =
+        by_seat.iter().filter(|entry| entry.person.as_ref().is_some_and(|buyer| names.contains(&fold(&buyer.name))));
+    let rows = Vec::from_iter(moved.map(|entry| entry.row));
     if is_repeat {
         for row in rows {
             report.add_row_error(row, ("seat", message!("import.differs")));
@@ -99,8 +96,8 @@ fn unlisted_people(
     changes: &Changes,
 ) -> (bool, Vec<Person>) {
     let (sale, mut is_repeat, mut people) = (&event.sale, false, Vec::new());
-    let imported = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it)).filter(|it| sale.is_imported(*it));
-    for order in imported.filter_map(|it| sale.order(it)) {
+    let imported = (0..sale.orders_placed()).filter_map(|nth| sale.nth_order(nth)).filter(|id| sale.is_imported(*id));
+    for order in imported.filter_map(|id| sale.order(id)) {
         if listed.contains(&order.id) {
             is_repeat = true;
         } else if order.state == OrderState::Paid
@@ -114,10 +111,10 @@ fn unlisted_people(
     (is_repeat, people)
 }
 
-/// Returns whether at least two fifths of the shorter text's pairs of letters are in the other, ignoring an email's domain.
+/// Returns whether at least 2/5 of the shorter text's letter pairs are in the other, ignoring an email's domain.
 fn resembles(a: &str, b: &str) -> bool {
     let [a, b] = [a, b].map(|text| {
-        let letters = || text.chars().take_while(|it| *it != '@');
+        let letters = || text.chars().take_while(|c| *c != '@');
         set_of(std::iter::once(' ').chain(letters()).zip(letters()))
     });
     let shared = a.intersection(&b).count();

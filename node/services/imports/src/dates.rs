@@ -38,7 +38,7 @@ impl ParsedDate {
             day_first: Some(date),
             month_first: Some(date),
             // Spreadsheets write midnight for a date without a time.
-            time: time.filter(|it| *it != Time::midnight()),
+            time: time.filter(|time| *time != Time::midnight()),
         };
         let normalised = text.replace(" UTC", "Z").replace(" +", "+");
         if let Ok(at) = normalised.parse::<jiff::Timestamp>() {
@@ -47,11 +47,13 @@ impl ParsedDate {
         }
         // A spreadsheet stores a date as a five-digit count of days.
         let is_serial = text.find(['.', ',']).unwrap_or(text.len()) == 5;
-        let serial = onsale_sheets::from_serial(&text.replace(',', "."), false, 60).filter(|_| is_serial);
+        let (counts_from_1904, step_s) = (false, 60);
+        let serial =
+            onsale_sheets::from_serial(&text.replace(',', "."), counts_from_1904, step_s).filter(|_| is_serial);
         let text = serial.unwrap_or_else(|| onsale_units::text::simplify(text));
         let mut numbers = split_numbers(&text);
         // Search from the end, because a leading weekday may look like a month.
-        let month = text.rsplit(|it: char| !it.is_alphabetic()).find_map(month_number);
+        let month = text.rsplit(|c: char| !c.is_alphabetic()).find_map(month_number);
         // How many of the numbers form the date: one in `20270304`, two in `4 March 2027`, and otherwise three.
         let date_len = match numbers.first()? {
             (digits, _) if digits.len() == 8 => 1,
@@ -101,14 +103,13 @@ impl ParsedDate {
     }
 }
 
-/// Returns whether the text after a number marks that number as an hour.
 fn follows_hour(text: &str) -> bool {
     let text = text.trim_start();
-    [":", "am", "pm"].iter().any(|it| text.starts_with(it))
+    [":", "am", "pm"].iter().any(|suffix| text.starts_with(suffix))
 }
 
 fn split_numbers(mut text: &str) -> Vec<Number<'_>> {
-    let is_digit = |it: char| it.is_ascii_digit();
+    let is_digit = |c: char| c.is_ascii_digit();
     let mut numbers = Vec::new();
     while let Some(start) = text.find(is_digit) {
         let digits;

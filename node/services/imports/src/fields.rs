@@ -53,17 +53,12 @@ pub(crate) fn for_kind(kind: ImportKind) -> &'static [Field] {
     }
 }
 
-/// Returns an error message if a required field has no column.
 pub(crate) fn missing(kind: ImportKind, has: impl Fn(&str) -> bool) -> Option<Message> {
     use ImportKind::*;
     Some(match kind {
         HouseSeats if !has("seat") && !has("row") => message!("import.need_seats"),
-        Guests if !has("name") && !has("first_name") && !has("last_name") => {
-            message!("import.need_names")
-        }
-        Orders | SeasonTickets if !has("order") && !has("barcode") && !has("seat") => {
-            message!("import.need_orders")
-        }
+        Guests if !has("name") && !has("first_name") && !has("last_name") => message!("import.need_names"),
+        Orders | SeasonTickets if !has("order") && !has("barcode") && !has("seat") => message!("import.need_orders"),
         PromoCodes | Vouchers if !has("code") => message!("import.need_codes"),
         Vouchers if !has("balance") => message!("import.need_balances"),
         _ => return None,

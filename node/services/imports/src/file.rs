@@ -23,7 +23,7 @@ const CELL_BYTES_MAX: usize = 1_000;
 /// The event that a file is imported into, or another date of its series or season.
 #[derive(Clone, Debug)]
 pub struct Performance {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// The start in the venue's local time.
     pub starts_at: Option<DateTime>,
@@ -40,15 +40,15 @@ pub struct File {
     /// Sorted by start.
     performances: Vec<Performance>,
     /// The events to which rows without a date apply.
-    selected: Vec<u64>,
+    selected: Vec<SaleId>,
     /// The numbers of the rows to import, each with the event that matches its date, if it has a date.
-    accepted: BTreeMap<u32, Option<u64>>,
+    accepted: BTreeMap<u32, Option<SaleId>>,
 }
 
 /// What to do with a valid row.
 enum RowAction {
     /// Import it into the event that matches its date, or into all selected events if `None`.
-    Import(Option<u64>),
+    Import(Option<SaleId>),
     Skip,
 }
 
@@ -58,7 +58,7 @@ impl File {
         bytes: &[u8],
         query: ImportQuery,
         mappings: &Mappings,
-        event_id: u64,
+        event_id: SaleId,
         mut performances: Vec<Performance>,
         zone: &Zone,
         now_ms: u64,
@@ -77,7 +77,7 @@ impl File {
         if let Some(advice) = fields::missing(kind, |field| columns.table.has(field)) {
             report.add_file_error(advice);
         }
-        performances.sort_by_key(|it| (it.starts_at, it.event_id));
+        performances.sort_by_key(|event| (event.starts_at, event.event_id));
         let mut file = File {
             query,
             columns,
@@ -106,16 +106,15 @@ impl File {
     pub fn events(&self) -> Vec<Performance> {
         // `None` stands for rows without a date, which apply to all selected events.
         let dated = set_of(self.accepted.values().copied());
-        let is_used = |it: &&Performance| {
-            dated.contains(&Some(it.event_id)) || dated.contains(&None) && self.selected.contains(&it.event_id)
+        let is_used = |event: &&Performance| {
+            dated.contains(&Some(event.event_id)) || dated.contains(&None) && self.selected.contains(&event.event_id)
         };
         self.performances.iter().filter(is_used).cloned().collect()
     }
 
     /// Returns the keys that the file's codes have as gift cards.
     pub fn card_keys(&self) -> Vec<u128> {
-        let codes = self.rows().filter_map(|(row, _)| crate::cells::code(&row, "code").ok());
-        codes.map(card_key).collect()
+        self.rows().filter_map(|(row, _)| crate::cells::code(&row, "code").ok()).map(card_key).collect()
     }
 
     /// Says which of the `card_keys` are issued, and whose gift cards the other codes become, if anyone's.
@@ -124,7 +123,7 @@ impl File {
     }
 
     /// Returns the rows to import, each with its events.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[u64])> {
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (Row<'_>, &[SaleId])> {
         self.columns.table.rows().filter_map(|row| match self.accepted.get(&row.number)? {
             Some(event_id) => Some((row, std::slice::from_ref(event_id))),
             None => Some((row, &self.selected[..])),
@@ -137,31 +136,33 @@ impl File {
         let all = self.performances.iter();
         if let Some(listed) = &self.query.events {
             let listed = set_of(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
-            self.selected = all.map(|it| it.event_id).filter(|id| listed.contains(id.to_string().as_str())).collect();
+            self.selected =
+                all.map(|event| event.event_id).filter(|id| listed.contains(id.to_string().as_str())).collect();
             if self.selected.len() < listed.len() {
                 return Err(Problem::bad_request(
                     "events: each must be the ID of a performance in this event's series or season",
                 ));
             }
         } else if is_season {
-            self.selected =
-                all.filter(|it| it.starts_at.is_none_or(|start| start > now)).map(|it| it.event_id).collect();
+            self.selected = all
+                .filter(|event| event.starts_at.is_none_or(|start| start > now))
+                .map(|event| event.event_id)
+                .collect();
         }
         if is_season && !(2..=EVENTS_MAX).contains(&self.selected.len()) {
             self.report.add_file_error(message!("import.season", EVENTS_MAX));
         } else if self.selected.is_empty() {
             self.report.add_file_error(message!("import.need_performance"));
         }
-        self.report.performances = Vec::from_iter(self.performances.iter().map(|it| ImportPerformance {
-            event_id: it.event_id,
-            name: it.name.clone(),
-            starts_at_local: it.starts_at.map(|start| start.to_string()),
-            is_selected: self.selected.contains(&it.event_id),
+        self.report.performances = Vec::from_iter(self.performances.iter().map(|event| ImportPerformance {
+            event_id: event.event_id,
+            name: event.name.clone(),
+            starts_at_local: event.starts_at.map(|start| start.to_string()),
+            is_selected: self.selected.contains(&event.event_id),
         }));
         Ok(())
     }
 
-    /// Checks each row's cells and date, and fills `self.accepted`.
     fn accept_rows(&mut self, zone: &Zone, today: Date) {
         // A voucher's date is its expiry. In every other kind of file, the date identifies a performance.
         let is_expiry = self.query.kind == ImportKind::Vouchers;
@@ -187,12 +188,9 @@ impl File {
                     report.has_ambiguous_dates = true;
                     return Err((field, message!("import.date_order", text)));
                 };
-                if is_expiry && date < today {
-                    return Ok(RowAction::Skip);
-                }
                 if is_expiry {
                     // A voucher's expiry date selects no event.
-                    return Ok(RowAction::Import(None));
+                    return Ok(if date < today { RowAction::Skip } else { RowAction::Import(None) });
                 }
                 let found = self.events_at(parsed, order);
                 report.has_other_dates |= found.is_empty();
@@ -231,14 +229,13 @@ impl File {
         only_order_that(&is_implied).or_else(|| only_order_that(&matches_events))
     }
 
-    fn events_at(&self, parsed: ParsedDate, order: Option<DateOrder>) -> Vec<u64> {
+    fn events_at(&self, parsed: ParsedDate, order: Option<DateOrder>) -> Vec<SaleId> {
         let matches = |start: DateTime| {
             Some(start.date()) == parsed.date(order)
                 && parsed.time.is_none_or(|time| (time.hour(), time.minute()) == (start.hour(), start.minute()))
         };
-        let events = self.performances.iter();
-        let events = events.filter(|it| it.starts_at.is_some_and(matches));
-        events.map(|it| it.event_id).collect()
+        let events = self.performances.iter().filter(|event| event.starts_at.is_some_and(matches));
+        events.map(|event| event.event_id).collect()
     }
 }
 
@@ -251,7 +248,7 @@ fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {
         return Err(("", error));
     }
     // An overlong cell is an error only in a column that is imported.
-    if row.cells.iter().any(|it| it.text.len() > CELL_BYTES_MAX)
+    if row.cells.iter().any(|cell| cell.text.len() > CELL_BYTES_MAX)
         && let Some((field, _)) =
             fields::for_kind(kind).iter().find(|(field, _)| row.text(field).len() > CELL_BYTES_MAX)
     {

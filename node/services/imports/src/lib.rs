@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   request ─► file ─► orders, lists ─► changes ─► commit
-//!               │           │              │          sends them through the protocol of `onsale_domain::administration::import`
+//!               │           │              │          sends them to the events, in one transaction
 //!               │           │              └─ tried on copies of the sales
 //!               │           └─ read `cells`, and find `seats` and `corrections`
 //!               └─ gives the `columns` their `fields`, and finds each row's performance by its `dates`

@@ -8,7 +8,7 @@ use onsale_api::imports::{ImportCodeTarget, ImportKind, ImportReport, RowError, 
 use onsale_api::problem::Problem;
 use onsale_api::promo_codes::{CodeFile, code_in};
 use onsale_api::sets::set_of;
-use onsale_core::ids::SeatRef;
+use onsale_core::ids::{SaleId, SeatRef};
 use onsale_core::price::{List, TICKETS_MAX};
 use onsale_core::promo_codes::{Codes, Target, TargetKind};
 use onsale_core::seating::Purpose;
@@ -60,8 +60,7 @@ pub fn seat_list(bytes: &[u8], query: SeatListQuery, mappings: &Mappings) -> Res
     }
     match to_plan(&query.name, &lines) {
         Ok(plan) if report.errors.is_empty() => {
-            let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
-            report.added = rows.map(|row| row.seats.len()).sum();
+            report.added = plan.seats().count();
             report.plan = serde_json::to_value(plan).ok();
         }
         Ok(_) => {}
@@ -96,11 +95,9 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
         }
     }
     report.skip_rows("import.repeated", &skipped);
-    // Count the codes that this target already has separately from the new ones.
-    let existing = (target.as_ref()).and_then(|it| sale.added_and_shared_codes().0.remove(it));
-    let existing = existing.unwrap_or_default();
-    let duplicates = codes.keys().filter(|key| existing.contains_key(*key));
-    report.existing = duplicates.count();
+    let existing =
+        target.as_ref().and_then(|target| sale.added_and_shared_codes().0.remove(target)).unwrap_or_default();
+    report.existing = codes.keys().filter(|key| existing.contains_key(*key)).count();
     report.added = codes.len() - report.existing;
     (report.finish(), target, codes)
 }
@@ -143,7 +140,7 @@ pub fn screen_codes(
         mappings,
         today,
     };
-    let Some((columns, _)) = Columns::read(bytes, &source).ok().filter(|(_, it)| it.columns.len() > 1) else {
+    let Some((columns, _)) = Columns::read(bytes, &source).ok().filter(|(_, report)| report.columns.len() > 1) else {
         return Ok(found);
     };
     let mut report = ImportReport::default();
@@ -155,8 +152,7 @@ pub fn screen_codes(
         )));
     }
     if !unusable.is_empty() {
-        let usable = columns.table.rows().filter(|row| !unusable.contains(&row.number));
-        let cells = usable.flat_map(|row| row.cells);
+        let cells = columns.table.rows().filter(|row| !unusable.contains(&row.number)).flat_map(|row| row.cells);
         let keys = set_of(cells.filter_map(|cell| Some(code_in(cell)?.ok()?.0)));
         found.codes.retain(|key, _| keys.contains(key));
         found.notes.extend(report.notes);
@@ -191,7 +187,7 @@ fn code_target(file: &File, list: Option<&List>, report: &mut ImportReport) -> O
 pub(crate) fn house_seats(file: &File, events: &[Event], changes: &mut Changes, report: &mut ImportReport) {
     let (events, mut count) = (with_seat_indexes(events), 0);
     // First collect each event's seats, each with its index in `reasons` and its row in the file.
-    let mut listed = BTreeMap::<u64, BTreeMap<SeatRef, (usize, u32)>>::new();
+    let mut listed = BTreeMap::<SaleId, BTreeMap<SeatRef, (usize, u32)>>::new();
     let (mut reasons, mut whole_rows) = (Vec::new(), Vec::new());
     for (row, event_ids) in file.rows() {
         let mut read = || -> Result<(), RowError> {
@@ -204,12 +200,8 @@ pub(crate) fn house_seats(file: &File, events: &[Event], changes: &mut Changes, 
                         whole_rows.push(row.number);
                         seats
                     }
-                    Selection::Standing(_) => {
-                        return Err(("section", message!("import.standing")));
-                    }
-                    Selection::Unspecified(_) => {
-                        return Err(("seat", message!("import.no_seat")));
-                    }
+                    Selection::Standing(_) => return Err(("section", message!("import.standing"))),
+                    Selection::Unspecified(_) => return Err(("seat", message!("import.no_seat"))),
                 };
                 count += seats.len();
                 let event_seats = listed.entry(*event_id).or_default();
@@ -251,8 +243,7 @@ pub(crate) fn house_seats(file: &File, events: &[Event], changes: &mut Changes, 
         }
         for (purpose, seats) in reasons.iter().zip(by_reason) {
             for seats in seats.chunks(TICKETS_MAX) {
-                let (purpose, seats) = (purpose.clone(), seats.to_vec());
-                let block = Item::Block { purpose, seats };
+                let block = Item::Block { purpose: purpose.clone(), seats: seats.to_vec() };
                 // The row number is 0, because a block combines seats from several rows of the file.
                 changes.add(event_id, PlannedItem::new(0, block));
             }
@@ -260,11 +251,10 @@ pub(crate) fn house_seats(file: &File, events: &[Event], changes: &mut Changes, 
     }
 }
 
-/// Returns the index of a row's reason, which is added if it is new.
 fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowError> {
     let name =
         Some(cells::line(row, "reason")?).filter(|name| !name.is_empty()).unwrap_or_else(|| "House seats".into());
-    if let Some(at) = reasons.iter().position(|it| it.eq_ignore_ascii_case(&name)) {
+    if let Some(at) = reasons.iter().position(|reason| reason.eq_ignore_ascii_case(&name)) {
         return Ok(at);
     }
     let purpose = Purpose { name, seats: Vec::new() };
@@ -299,9 +289,7 @@ pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>)
 pub(crate) fn vouchers(file: &File, events: &[Event], changes: &mut Changes, report: &mut ImportReport) {
     let [event] = events else { return };
     let (sale, event_id) = (&event.sale, event.performance.event_id);
-    let Some((_, prices)) = sale.price_list() else {
-        return report.add_file_error(message!("import.no_prices"));
-    };
+    let Some((_, prices)) = sale.price_list() else { return report.add_file_error(message!("import.no_prices")) };
     let currency = cells::currency(&prices.list);
     file.columns.check_unit("balance", &currency, report);
     changes.card_issuer = file.card_issuer;
@@ -326,7 +314,7 @@ pub(crate) fn vouchers(file: &File, events: &[Event], changes: &mut Changes, rep
             // Rejects a code that is too long or has unreadable characters.
             cells::line(&row, "code")?;
             let code = cells::code(&row, "code")?;
-            let length = code.chars().filter(|it| it.is_alphanumeric()).count();
+            let length = code.chars().filter(|c| c.is_alphanumeric()).count();
             if length < VOUCHER_CODE_MIN {
                 return Err(("code", message!("import.guess", code, VOUCHER_CODE_MIN)));
             }

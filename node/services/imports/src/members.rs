@@ -8,9 +8,9 @@ use onsale_api::members::day_of;
 use onsale_api::problem::Problem;
 use onsale_api::sets::set_of;
 use onsale_api::time_zone::Zone;
-use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::ids::{OrderId, SaleId, SeatRef};
 use onsale_core::payment_reference::PaymentReference;
-use onsale_domain::administration::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use onsale_domain::administration::import::{ImportedOrder, ImportedTicket, Item, Places};
 use onsale_domain::promotions::memberships::{CardChange, Day, Period, Plan};
 use onsale_sheets::Row;
 use onsale_sheets::mapping::Mappings;
@@ -22,7 +22,7 @@ use crate::changes::{Changes, Event, PlannedItem, Seller, single_seat};
 use crate::columns::{Columns, SKIP, Source};
 use crate::dates::ParsedDate;
 use crate::fields::{self, Field};
-use crate::orders::{BARCODE_MIN, order_id};
+use crate::orders::order_id;
 use crate::status::is_in;
 
 const DATES: [&str; 2] = ["valid_from", "valid_until"];
@@ -41,7 +41,7 @@ const FIELDS: [Field; 8] = [
     ("onsale_card", &[]),
 ];
 
-/// Set the `cards` before the `changes` are committed, so that no card ever has other dates.
+/// The result of checking a file. Set the `cards` before committing the `changes`, so that no card has wrong dates.
 pub struct MemberImport {
     pub report: ImportReport,
     pub changes: Changes,
@@ -51,7 +51,7 @@ pub struct MemberImport {
 }
 
 /// Finds a card by the number that an export gives it.
-pub type FindCard = fn(&onsale_domain::Sale, u64, &str) -> Option<onsale_core::ticket::TicketNumber>;
+pub type FindCard = fn(&onsale_domain::Sale, SaleId, &str) -> Option<onsale_core::ticket::TicketNumber>;
 
 struct Reader<'a> {
     event: &'a Event,
@@ -83,7 +83,7 @@ pub fn read(
     event.sale.check_no_import().map_err(Problem::rejected)?;
     let contact = fields::for_kind(ImportKind::Guests)
         .iter()
-        .filter(|it| ["first_name", "last_name", "email", "phone"].contains(&it.0));
+        .filter(|(name, _)| ["first_name", "last_name", "email", "phone"].contains(name));
     let fields = Vec::from_iter(FIELDS[..1].iter().chain(contact).chain(&FIELDS[1..]).copied());
     let source = Source {
         kind: "members",
@@ -96,18 +96,19 @@ pub fn read(
     };
     let (columns, mut report) = Columns::read(bytes, &source)?;
     let table = &columns.table;
-    if !["name", "first_name", "last_name", "email"].into_iter().any(|it| table.has(it)) {
+    if !["name", "first_name", "last_name", "email"].into_iter().any(|field| table.has(field)) {
         report.add_file_error(message!("import.need_names"));
     }
     let dates = table.rows().flat_map(|row| DATES.map(|field| format!("{:.80}", row.text(field))));
+    // The order of day and month follows from the file if all its unambiguous dates agree.
     let mut orders = Vec::from_iter(dates.filter_map(|text| ParsedDate::parse(&text, zone)?.order()));
     orders.dedup();
     query.date_order = query.date_order.or(orders.first().copied().filter(|_| orders.len() == 1));
     // One file may list the members of several plans.
     let level = |row: &Row<'_>| fold(cells::value(row, "membership"));
     let levels = set_of(table.rows().map(|row| level(&row)));
-    let own = [fold(&event.performance.name), fold(plan.class.as_str())];
-    let is_selective = own.iter().any(|it| levels.contains(it));
+    let plan_names = [fold(&event.performance.name), fold(plan.class.as_str())];
+    let names_plan = plan_names.iter().any(|name| levels.contains(name));
 
     let is_readable = !report.has_file_error();
     let mut reader = Reader {
@@ -131,18 +132,18 @@ pub fn read(
         // Among several kinds of membership, a person chooses unless one has the plan's name.
         let text = cells::value(&row, "membership");
         let is_own = match columns.chosen_meaning(&row, "membership") {
-            _ if is_selective => Some(own.contains(&level(&row))),
+            _ if names_plan => Some(plan_names.contains(&level(&row))),
             _ if levels.len() == 1 => Some(true),
             Some(meaning) if meaning == SKIP || meaning == this_plan => Some(meaning == this_plan),
             _ => None,
         };
-        if let Some(column) = table.column("membership").filter(|_| !is_selective && levels.len() > 1) {
-            let meaning = is_own.map(|it| if it { this_plan.as_str() } else { SKIP });
+        if let Some(column) = table.column("membership").filter(|_| !names_plan && levels.len() > 1) {
+            let meaning = is_own.map(|is_own| if is_own { this_plan.as_str() } else { SKIP });
             reader.import.report.observe(column, text, meaning, || vec![this_plan.clone(), SKIP.into()]);
         }
         // An export lists expired cards too, so that they can be extended.
         let card = find_card(&event.sale, event.performance.event_id, row.text("onsale_card"));
-        let is_skipped = columns.is_skipped(&row).map(|it| it && card.is_none());
+        let is_skipped = columns.is_skipped(&row).map(|is_skipped| is_skipped && card.is_none());
         let result = match (is_skipped, is_own) {
             (Ok(true), _) | (_, Some(false)) => {
                 skipped.push(row.number);
@@ -179,7 +180,7 @@ impl Reader<'_> {
         let parsed = ParsedDate::parse(&full, self.zone).ok_or_else(|| (field, message!("import.date", text)))?;
         let date = parsed.date(self.query.date_order);
         self.import.report.has_ambiguous_dates |= date.is_none();
-        date.map(|it| Some(day_of(it))).ok_or_else(|| (field, message!("import.date_order", text)))
+        date.map(|date| Some(day_of(date))).ok_or_else(|| (field, message!("import.date_order", text)))
     }
 
     /// Completes the row's dates from those that the card has, or else from the plan.
@@ -214,17 +215,17 @@ impl Reader<'_> {
         let exported = (self.find_card)(sale, event_id, row.text("onsale_card"));
         let (id, is_erased) = order_id(&self.import.changes.seller, &[event_id], &identity, &[sale]);
         let (order, place) = exported
-            .and_then(|it| Some((sale.nth_order(it.order)?, it.place)))
+            .and_then(|card| Some((sale.nth_order(card.order)?, card.place)))
             .filter(|(order, _)| !sale.is_undone_order(*order))
             .unwrap_or((id, 0));
         self.listed.insert(order);
         self.check_unique(row, format!("{} {place}", order.0))?;
-        let ticket = sale.tickets(order).unwrap_or_default().into_iter().find(|it| it.number.place == place);
-        let old = ticket.and_then(|it| sale.card_period(&it));
+        let ticket = sale.tickets(order).unwrap_or_default().into_iter().find(|ticket| ticket.number.place == place);
+        let old = ticket.and_then(|ticket| sale.card_period(&ticket));
         let period = self.period(row, old)?;
         let change = CardChange { order, place, period: Some(period), is_ended: None };
         if sale.issued_ticket_count(order) > 0 {
-            if old.is_some_and(|it| it != period) {
+            if old.is_some_and(|old| old != period) {
                 self.import.older_cards.push(change);
                 self.redated.push(row.number);
                 self.import.report.added += 1;
@@ -264,14 +265,7 @@ impl Reader<'_> {
 
     /// Returns the key of the old card's barcode, or 0.
     fn barcode(&mut self, row: &Row<'_>) -> Result<u64, RowError> {
-        let text = cells::code(row, "barcode")?;
-        if text.is_empty() {
-            return Ok(0);
-        }
-        if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
-            return Err(("barcode", message!("import.guess", format!("{text:.40}"), BARCODE_MIN)));
-        }
-        let key = barcode_key(text);
+        let Some(key) = cells::barcode(row)? else { return Ok(0) };
         if self.event.sale.imported_ticket(key).is_some() {
             return Err(("barcode", message!("import.barcode_owner")));
         }

@@ -29,7 +29,6 @@ use crate::columns::Columns;
 use crate::file::File;
 use crate::seats::{SeatIndex, Selection};
 
-pub(crate) const BARCODE_MIN: usize = 4;
 /// The payment reference of guests' orders.
 const GUEST_LIST: &str = "guest list";
 /// The payment reference of other orders that have no number.
@@ -38,16 +37,21 @@ const NO_NUMBER: &str = "import";
 struct Reader<'a> {
     kind: ImportKind,
     columns: &'a Columns,
-    events: BTreeMap<u64, (&'a Event, Arc<SeatIndex>)>,
+    events: BTreeMap<SaleId, (&'a Event, Arc<SeatIndex>)>,
     currency: Option<Currency>,
     drafts: Vec<Draft<'a>>,
     /// The index of each draft, by its first event and its identity.
-    draft_index: HashMap<(u64, String), usize>,
+    draft_index: HashMap<(SaleId, String), usize>,
     /// The row that lists each seat and each barcode, by event.
-    seat_rows: HashMap<(u64, SeatRef), u32>,
-    barcode_rows: HashMap<(u64, u64), u32>,
+    seat_rows: HashMap<(SaleId, SeatRef), u32>,
+    barcode_rows: HashMap<(SaleId, u64), u32>,
     ticket_count: usize,
-    // The remaining fields collect row numbers for the report's notes.
+    notes: NotedRows,
+}
+
+/// The numbers of the rows that the report's notes mention.
+#[derive(Default)]
+struct NotedRows {
     /// Rows that are cancelled, declined or for no tickets, and are skipped.
     void: Vec<u32>,
     /// Skipped rows whose barcode is still valid from an earlier import.
@@ -69,7 +73,7 @@ struct Draft<'a> {
     identity: String,
     reference: String,
     contact: Person,
-    event_ids: &'a [u64],
+    event_ids: &'a [SaleId],
     /// The tickets in each of those events.
     tickets_by_event: Vec<Vec<Ticket>>,
 }
@@ -111,9 +115,6 @@ pub(crate) fn read(file: &File, events: &[Event], changes: &mut Changes, report:
     let mut reader = Reader {
         kind,
         columns: &file.columns,
-        foreign: Vec::new(),
-        no_admission: Vec::new(),
-        other_email: Vec::new(),
         events: with_seat_indexes(events),
         // Guest tickets are free. Without a currency, no prices are read.
         currency: currency.filter(|_| kind != ImportKind::Guests),
@@ -122,11 +123,7 @@ pub(crate) fn read(file: &File, events: &[Event], changes: &mut Changes, report:
         seat_rows: HashMap::new(),
         barcode_rows: HashMap::new(),
         ticket_count: 0,
-        void: Vec::new(),
-        void_but_valid: Vec::new(),
-        unpriced: Vec::new(),
-        multiplied: Vec::new(),
-        without_barcode: Vec::new(),
+        notes: NotedRows::default(),
     };
     for (row, event_ids) in file.rows() {
         if let Err(error) = reader.add_row(&row, event_ids, report) {
@@ -136,27 +133,28 @@ pub(crate) fn read(file: &File, events: &[Event], changes: &mut Changes, report:
             return report.add_file_error(too_many_error());
         }
     }
-    report.skip_rows("import.void", &reader.void);
-    report.skip_rows("import.foreign", &reader.foreign);
-    report.skip_rows("import.no_admission", &reader.no_admission);
-    report.note_rows("import.other_email", &reader.other_email);
+    let notes = &reader.notes;
+    report.skip_rows("import.void", &notes.void);
+    report.skip_rows("import.foreign", &notes.foreign);
+    report.skip_rows("import.no_admission", &notes.no_admission);
+    report.note_rows("import.other_email", &notes.other_email);
     if file.columns.table.has("row_total") && !file.columns.table.has("price") {
         report.notes.push(message!("import.divided"));
     }
-    report.note_rows("import.still_valid", &reader.void_but_valid);
-    report.note_rows("import.unpriced", &reader.unpriced);
-    report.note_rows("import.no_barcode", &reader.without_barcode);
-    report.note_rows("import.multiplied", &reader.multiplied);
+    report.note_rows("import.still_valid", &notes.void_but_valid);
+    report.note_rows("import.unpriced", &notes.unpriced);
+    report.note_rows("import.no_barcode", &notes.without_barcode);
+    report.note_rows("import.multiplied", &notes.multiplied);
     reader.finish(file.query.send_tickets, changes, report);
 }
 
 impl<'a> Reader<'a> {
-    fn event(&self, event_id: u64) -> &'a Event {
+    fn event(&self, event_id: SaleId) -> &'a Event {
         self.events[&event_id].0
     }
 
     /// Parses a row into tickets, and adds them to their order. Only a season ticket has several `event_ids`.
-    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [u64], report: &mut ImportReport) -> Result<(), RowError> {
+    fn add_row(&mut self, row: &Row<'_>, event_ids: &'a [SaleId], report: &mut ImportReport) -> Result<(), RowError> {
         let is_guest = self.kind == ImportKind::Guests;
         let quantity = cells::count(row, "quantity")?;
         let companions = cells::count(row, "companions")?;
@@ -165,21 +163,21 @@ impl<'a> Reader<'a> {
             let sale = &self.event(event_ids[0]).sale;
             let earlier = sale.imported_ticket(barcode_key(row.text("barcode")));
             if earlier.is_some_and(|number| sale.ticket(number).is_ok()) {
-                self.void_but_valid.push(row.number);
+                self.notes.void_but_valid.push(row.number);
             }
-            self.void.push(row.number);
+            self.notes.void.push(row.number);
             return Ok(());
         }
         if let Some(currency) = &self.currency
-            && ["price", "row_total"].iter().any(|it| crate::status::is_set(cells::value(row, it)))
+            && ["price", "row_total"].iter().any(|field| crate::status::is_set(cells::value(row, field)))
             && self.columns.is_foreign(row, currency, report)?
         {
-            self.foreign.push(row.number);
+            self.notes.foreign.push(row.number);
             return Ok(());
         }
-        let first_prices = self.event(event_ids[0]).sale.price_list().map(|(_, it)| it);
-        if first_prices.as_ref().is_some_and(|it| values::is_no_admission(self.columns, row, it, report)) {
-            self.no_admission.push(row.number);
+        let first_prices = self.event(event_ids[0]).sale.price_list().map(|(_, prices)| prices);
+        if first_prices.as_ref().is_some_and(|prices| values::is_no_admission(self.columns, row, prices, report)) {
+            self.notes.no_admission.push(row.number);
             return Ok(());
         }
         let (contact, barcode) = (cells::person(row, self.columns.has_surnames)?, self.barcode(row, event_ids[0])?);
@@ -193,13 +191,12 @@ impl<'a> Reader<'a> {
             None => None,
         };
         if price == Some(None) && total.is_none() {
-            self.unpriced.push(row.number);
+            self.notes.unpriced.push(row.number);
         }
         if barcode == 0 && !is_guest {
-            self.without_barcode.push(row.number);
+            self.notes.without_barcode.push(row.number);
         }
         let holder = if is_guest { contact.name.clone() } else { cells::line(row, "attendee")? };
-        // Build the row's tickets in each event.
         let mut tickets_by_event = Vec::<Vec<Ticket>>::new();
         let mut price_left = price.flatten().or(total).unwrap_or(0);
         for (index, event_id) in event_ids.iter().enumerate() {
@@ -226,15 +223,13 @@ impl<'a> Reader<'a> {
             tickets_by_event.push(tickets.collect());
         }
         if tickets_by_event[0].len() > 1 && price.flatten().is_some_and(|price| price > 0) {
-            self.multiplied.push(row.number);
+            self.notes.multiplied.push(row.number);
         }
         // Validate the order number, then identify the order by the most reliable value that the row has.
         cells::line(row, "order")?;
         let reference = cells::code(row, "order")?;
         let identity = match tickets_by_event[0][0].place {
-            _ if is_guest && contact.name.is_empty() => {
-                return Err(("name", message!("import.name")));
-            }
+            _ if is_guest && contact.name.is_empty() => return Err(("name", message!("import.name"))),
             _ if is_guest => format!("guest {} {}", fold(&cells::identifying_name(row)?), contact.mail.to_lowercase()),
             _ if !reference.is_empty() => {
                 format!("order {}", reference.trim_start_matches('0').to_lowercase())
@@ -263,16 +258,8 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the key of the row's barcode, or 0 if it has none.
-    fn barcode(&mut self, row: &Row<'_>, event_id: u64) -> Result<u64, RowError> {
-        let text = cells::code(row, "barcode")?;
-        if text.is_empty() {
-            return Ok(0);
-        }
-        if text.len() < BARCODE_MIN || text.bytes().all(|it| it == b'0') {
-            let message = message!("import.guess", format!("{text:.40}"), BARCODE_MIN);
-            return Err(("barcode", message));
-        }
-        let key = barcode_key(text);
+    fn barcode(&mut self, row: &Row<'_>, event_id: SaleId) -> Result<u64, RowError> {
+        let Some(key) = cells::barcode(row)? else { return Ok(0) };
         match self.barcode_rows.insert((event_id, key), row.number) {
             Some(other) => Err(("barcode", message!("import.same_code", other))),
             None => Ok(key),
@@ -280,10 +267,10 @@ impl<'a> Reader<'a> {
     }
 
     /// Resolves a row to its seats or standing places. The result is never empty.
-    fn places(&mut self, row: &Row<'_>, event_id: u64, quantity: Option<usize>) -> Result<Vec<Place>, RowError> {
+    fn places(&mut self, row: &Row<'_>, event_id: SaleId, quantity: Option<usize>) -> Result<Vec<Place>, RowError> {
         let (event, index) = &self.events[&event_id];
-        let text = Some(row.text("seat")).filter(|it| quantity.is_some() || it.ends_with(" standing"));
-        let selection = match text.and_then(|it| index.find_exported(&event.map, it)) {
+        let text = Some(row.text("seat")).filter(|text| quantity.is_some() || text.ends_with(" standing"));
+        let selection = match text.and_then(|text| index.find_exported(&event.map, text)) {
             Some(places) if places.len() == quantity.unwrap_or(1) => Selection::Seats(places),
             _ => index.find(row)?,
         };
@@ -294,9 +281,7 @@ impl<'a> Reader<'a> {
             Selection::Unspecified(section) if self.kind == ImportKind::Guests => {
                 vec![Place::BestIn(section); quantity.unwrap_or(1)]
             }
-            Selection::Unspecified(_) | Selection::WholeRow(_) => {
-                return Err(("seat", message!("import.no_seat")));
-            }
+            Selection::Unspecified(_) | Selection::WholeRow(_) => return Err(("seat", message!("import.no_seat"))),
             Selection::Seats(seats) => {
                 if let Some(other) = seats
                     .iter()
@@ -315,7 +300,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Adds a row's tickets to their order.
     fn add_draft(&mut self, new: Draft<'a>) -> Result<(), RowError> {
         let key = (new.event_ids[0], new.identity.clone());
         // A new identity gets the index just past the end of `drafts`, where it is then pushed.
@@ -337,7 +321,7 @@ impl<'a> Reader<'a> {
         if draft.contact == Person::default() || draft.contact.mail.is_empty() && !new.contact.mail.is_empty() {
             draft.contact = new.contact;
         } else if !new.contact.mail.is_empty() && !new.contact.mail.eq_ignore_ascii_case(&draft.contact.mail) {
-            self.other_email.push(new.row);
+            self.notes.other_email.push(new.row);
         }
         for (tickets, more) in draft.tickets_by_event.iter_mut().zip(new.tickets_by_event) {
             tickets.extend(more);
@@ -351,13 +335,13 @@ impl<'a> Reader<'a> {
         drafts.sort_by_key(|draft| matches!(draft.tickets_by_event[0][0].place, Place::BestIn(_)));
         let (mut similar, mut listed) = (Vec::new(), BTreeSet::new());
         for mut draft in drafts {
-            let sales = Vec::from_iter(draft.event_ids.iter().map(|it| &self.event(*it).sale));
+            let sales = Vec::from_iter(draft.event_ids.iter().map(|id| &self.event(*id).sale));
             let (id, is_erased) = order_id(&changes.seller, draft.event_ids, &draft.identity, &sales);
             listed.insert(id);
             draft.name_holders(is_erased);
             // An export of this very event names its orders by their IDs.
-            let exported = uuid::Uuid::try_parse(&draft.reference).map(|it| OrderId(it.as_u128()));
-            let is_own = exported.is_ok_and(|it| sales[0].issued_ticket_count(it) > 0 && !sales[0].is_undone_order(it));
+            let exported = uuid::Uuid::try_parse(&draft.reference).map(|id| OrderId(id.as_u128()));
+            let is_own = exported.is_ok_and(|id| sales[0].issued_ticket_count(id) > 0 && !sales[0].is_undone_order(id));
             match self.exists(id, &draft).map(|exists| exists || is_own) {
                 Ok(true) => report.existing += draft.tickets_by_event[0].len(),
                 Ok(false) => {
@@ -396,10 +380,8 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns whether a ticket's barcode is already valid for a different seat than its row lists.
-    fn has_moved(&self, event_id: u64, ticket: &Ticket) -> bool {
-        let Place::Named(seat) = ticket.place else {
-            return false;
-        };
+    fn has_moved(&self, event_id: SaleId, ticket: &Ticket) -> bool {
+        let Place::Named(seat) = ticket.place else { return false };
         let sale = &self.event(event_id).sale;
         self.seat_rows.contains_key(&(event_id, seat))
             && sale
@@ -409,26 +391,27 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns a row that lists a seat in place of one that the order has. A refunded seat alone is no change.
-    fn row_with_other_seat(&self, id: OrderId, event_id: u64, tickets: &[Ticket]) -> Option<u32> {
+    fn row_with_other_seat(&self, id: OrderId, event_id: SaleId, tickets: &[Ticket]) -> Option<u32> {
         let (event, index) = &self.events[&event_id];
-        let own = event.sale.tickets(id).unwrap_or_default().into_iter().map(|it| it.place);
-        let own = set_of(own.filter(|it| !index.is_standing(it.section)).map(Place::Named));
-        let is_dropped = own.iter().any(|seat| tickets.iter().all(|it| it.place != *seat));
+        let own = event.sale.tickets(id).unwrap_or_default().into_iter().map(|ticket| ticket.place);
+        let own = set_of(own.filter(|seat| !index.is_standing(seat.section)).map(Place::Named));
+        let is_dropped = own.iter().any(|seat| tickets.iter().all(|ticket| ticket.place != *seat));
         let is_new =
             |place| matches!(place, Place::Named(seat) if !index.is_standing(seat.section) && !own.contains(&place));
-        tickets.iter().find(|it| is_dropped && is_new(it.place)).map(|it| it.row)
+        tickets.iter().find(|ticket| is_dropped && is_new(ticket.place)).map(|ticket| ticket.row)
     }
 
     /// Returns whether an earlier import created the order in all of its events. Fails with the first row that
     /// contradicts that import.
     fn exists(&self, id: OrderId, draft: &Draft<'_>) -> Result<bool, (u32, RowError)> {
         // `issued_ticket_count` counts all tickets that the order ever had, including refunded ones.
-        let has_order = |event_id: &u64| self.event(*event_id).sale.issued_ticket_count(id) > 0;
+        let has_order = |event_id: &SaleId| self.event(*event_id).sale.issued_ticket_count(id) > 0;
         // A loss of data can leave a season ticket in only some events. The others get their parts, unless it was
         // cancelled.
-        let takes_no_parts = |event_id: &u64| {
+        let takes_no_parts = |event_id: &SaleId| {
             let season = self.event(*event_id).sale.season(id);
-            has_order(event_id) && season.is_none_or(|it| it.standing != SeasonStatus::Sold || !it.is_idle())
+            has_order(event_id)
+                && season.is_none_or(|season| season.standing != SeasonStatus::Sold || !season.is_idle())
         };
         let is_final = draft.event_ids.iter().any(takes_no_parts);
         let differs = |row| (row, ("", message!("import.differs")));
@@ -439,12 +422,9 @@ impl<'a> Reader<'a> {
                 let earlier = sale.imported_ticket(ticket.imported.barcode);
                 match earlier.and_then(|number| sale.nth_order(number.order)) {
                     Some(owner) if owner != id => {
-                        let message = message!("import.barcode_owner");
-                        return Err((ticket.row, ("barcode", message)));
+                        return Err((ticket.row, ("barcode", message!("import.barcode_owner"))));
                     }
-                    Some(_) if self.has_moved(*event_id, ticket) => {
-                        return Err(differs(ticket.row));
-                    }
+                    Some(_) if self.has_moved(*event_id, ticket) => return Err(differs(ticket.row)),
                     // An existing order cannot gain a barcode.
                     None if exists => return Err(differs(ticket.row)),
                     _ => {}
@@ -463,9 +443,9 @@ impl<'a> Reader<'a> {
     /// Adds the order to each event that lacks it, followed by its ticket holders. The items' `contact` and `holder`
     /// stay empty until the commit encrypts each `person`.
     fn add_items(&self, id: OrderId, draft: Draft<'_>, send_tickets: bool, changes: &mut Changes) {
-        let season: Vec<SaleId> = match draft.event_ids {
+        let season = match draft.event_ids {
             [_] => Vec::new(),
-            ids => ids.iter().copied().map(SaleId).collect(),
+            ids => ids.to_vec(),
         };
         let contact = Arc::new(draft.contact);
         for (event_id, mut tickets) in draft.event_ids.iter().zip(draft.tickets_by_event) {
@@ -509,9 +489,7 @@ impl<'a> Reader<'a> {
                 let person =
                     Some(Arc::new(Person { name: ticket.holder, mail: contact.mail.clone(), ..Person::default() }));
                 let item = Item::Holder { order: id, place, holder: Arc::default() };
-                let mut planned = PlannedItem::new(ticket.row, item);
-                planned.person = person;
-                changes.add(*event_id, planned);
+                changes.add(*event_id, PlannedItem { person, ..PlannedItem::new(ticket.row, item) });
             }
         }
     }
@@ -520,7 +498,8 @@ impl<'a> Reader<'a> {
 impl Draft<'_> {
     /// Names each ticket after its row if the rows name different people. A person who was erased stays so.
     fn name_holders(&mut self, is_erased: bool) {
-        let is_party = self.tickets_by_event[0].iter().any(|it| !it.name.is_empty() && it.name != self.contact.name);
+        let is_party =
+            self.tickets_by_event[0].iter().any(|ticket| !ticket.name.is_empty() && ticket.name != self.contact.name);
         for ticket in self.tickets_by_event.iter_mut().flatten() {
             if is_erased {
                 ticket.holder.clear();
@@ -538,8 +517,8 @@ impl Draft<'_> {
 /// remain as the season goes on.
 ///
 /// An ID that one of the `sales` has undone leads to the next. Also returns whether such an order's buyer was erased.
-pub(crate) fn order_id(seller: &Seller, event_ids: &[u64], identity: &str, sales: &[&Sale]) -> (OrderId, bool) {
-    let event_id = if let [only] = event_ids { *only } else { 0 };
+pub(crate) fn order_id(seller: &Seller, event_ids: &[SaleId], identity: &str, sales: &[&Sale]) -> (OrderId, bool) {
+    let event_id = if let [only] = event_ids { *only } else { SaleId(0) };
     let (mut input, mut is_erased) = (format!("{event_id} {identity}"), false);
     loop {
         let hash = seller.master.derive("imported order", input.as_bytes());
@@ -547,9 +526,7 @@ pub(crate) fn order_id(seller: &Seller, event_ids: &[u64], identity: &str, sales
             .with_version(uuid::Version::SortRand)
             .with_variant(uuid::Variant::RFC4122);
         let id = OrderId(id.into_uuid().as_u128());
-        let Some(sale) = sales.iter().find(|it| it.is_undone_order(id)) else {
-            return (id, is_erased);
-        };
+        let Some(sale) = sales.iter().find(|sale| sale.is_undone_order(id)) else { return (id, is_erased) };
         is_erased |= sale.contact_number(id).is_some();
         input = format!("after {}", id.0);
     }

@@ -42,9 +42,9 @@ pub(crate) enum Selection {
 fn key(name: &str) -> String {
     let letters = Vec::from_iter(simplify(name).chars());
     // A new word starts wherever the kind of character changes, so `A12` becomes `a 12`.
-    let class = |it: &char| {
-        let (is_digit, is_label) = (it.is_ascii_digit(), matches!(it, '排' | '座' | '号'));
-        (it.is_alphanumeric(), is_digit, is_label, it.is_ascii())
+    let class = |c: &char| {
+        let (is_digit, is_label) = (c.is_ascii_digit(), matches!(c, '排' | '座' | '号'));
+        (c.is_alphanumeric(), is_digit, is_label, c.is_ascii())
     };
     let mut key = String::new();
     let runs = letters.chunk_by(|a, b| class(a) == class(b));
@@ -78,8 +78,7 @@ impl SeatIndex {
                     for (map_index, row_key) in row_keys.iter().enumerate() {
                         let by_seat = index.seats[map_index].entry(row_key.clone() + &number);
                         by_seat.or_default().push(SeatRef { section, seat });
-                        let by_row = index.rows[map_index].entry(row_key.clone());
-                        by_row.or_default().push(SeatRef { section, seat });
+                        index.rows[map_index].entry(row_key.clone()).or_default().push(SeatRef { section, seat });
                     }
                     seat += 1;
                 }
@@ -98,11 +97,11 @@ impl SeatIndex {
         let resolve = |name: &str| {
             if let Some(standing) = name.strip_suffix(" standing") {
                 let (section, count) = standing.rsplit_once(": ")?;
-                let section = *self.sections.get(&key(section)).filter(|it| self.is_standing(**it))?;
-                let count = count.parse().ok().filter(|it| *it <= TICKETS_MAX)?;
+                let section = *self.sections.get(&key(section)).filter(|section| self.is_standing(**section))?;
+                let count = count.parse().ok().filter(|count| *count <= TICKETS_MAX)?;
                 return Some(vec![SeatRef { section, seat: 0 }; count]);
             }
-            let name = Some(name).filter(|it| it.matches('/').count() >= 2)?;
+            let name = Some(name).filter(|name| name.matches('/').count() >= 2)?;
             let SeatRange { section, first, count } = onsale_plan::names::resolve(map, name).ok()?;
             Some(Vec::from_iter((first..first + count).map(|seat| SeatRef { section, seat })))
         };
@@ -124,7 +123,7 @@ impl SeatIndex {
         let [section_text, row_text, seat_text] = texts;
         let [section_key, row_key] = [section_text, row_text].map(key);
         let name = || {
-            let parts = Vec::from_iter(texts.into_iter().filter(|it| !it.is_empty()));
+            let parts = Vec::from_iter(texts.into_iter().filter(|text| !text.is_empty()));
             format!("{:.80}", parts.join(" / "))
         };
         let unknown = || ("seat", message!("import.seat", name()));

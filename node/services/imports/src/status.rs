@@ -21,9 +21,8 @@ const CURRENT_MEMBER: &str = "current member new renewed upcoming life lifetime 
 const FORMER_MEMBER: &str =
     "lapsed ended former resigned left deceased suspended unpaid pending inaktiv ausgetreten gekundigt 过期 已退会";
 
-/// Returns whether a list of words, separated by spaces, has this one.
 pub(crate) fn is_in(words: &str, word: &str) -> bool {
-    words.split(' ').any(|it| it == word)
+    words.split(' ').any(|known| known == word)
 }
 
 fn decide(word: &str, yes: &str, no: &str) -> Option<bool> {
@@ -37,8 +36,8 @@ pub(crate) fn yes_or_no(text: &str) -> Option<bool> {
 /// Returns whether a cell marks its row: it is not blank, zero or a denial.
 pub(crate) fn is_set(text: &str) -> bool {
     let word = fold(text);
-    let is_zero = word.contains('0') && !word.contains(|it| ('1'..='9').contains(&it));
-    let is_denial = ["not ", "nicht ", "未"].iter().any(|it| text.to_lowercase().starts_with(it));
+    let is_zero = word.contains('0') && !word.contains(|c| ('1'..='9').contains(&c));
+    let is_denial = ["not ", "nicht ", "未"].iter().any(|denial| text.to_lowercase().starts_with(denial));
     !(text.is_empty() || is_zero || is_denial || is_in(NO, &word))
 }
 
@@ -57,6 +56,6 @@ pub(crate) fn is_valid(kind: Kind, text: &str) -> Option<bool> {
 
 /// Returns whether a cell casts doubt on its row, whatever column it is in.
 pub(crate) fn is_warning(text: &str) -> bool {
-    let could_be_status = text.len() <= 24 && !text.contains(|it: char| it.is_ascii_digit());
+    let could_be_status = text.len() <= 24 && !text.contains(|c: char| c.is_ascii_digit());
     could_be_status && decide(&fold(text), VOID, UNSETTLED).is_some()
 }

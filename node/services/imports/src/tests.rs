@@ -168,7 +168,7 @@ impl Theatre {
     /// and `saved` the organiser's mappings by layout.
     fn preview(&self, mut query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
         let performances = [1, 2, 3].map(|day: i8| Performance {
-            event_id: day as u64,
+            event_id: SaleId(day as u64),
             name: "Hamlet".into(),
             starts_at: Some(jiff::civil::date(2027, 3, day).at(19, 30, 0, 0)),
         });
@@ -179,9 +179,9 @@ impl Theatre {
         let mappings = Mappings { given: Mapping::from_rules(&rules).unwrap(), saved };
         let query = serde_json::from_value(query).unwrap();
         let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
-        let file = File::read(bytes, query, &mappings, 1, performances.into(), &zone, START_MS).unwrap();
+        let file = File::read(bytes, query, &mappings, SaleId(1), performances.into(), &zone, START_MS).unwrap();
         let event = |performance: Performance| Event {
-            sale: self.sale(performance.event_id as usize - 1),
+            sale: self.sale(performance.event_id.0 as usize - 1),
             map: Arc::clone(&self.map),
             performance,
         };
@@ -216,9 +216,9 @@ impl Theatre {
         let importing = async {
             let client: &dyn SaleClient = if self.is_legacy { &WithHome(self) } else { self };
             let commands = changes.begin_commands(id);
-            let coordinator = commands.first().map_or(0, |it| it.0 as usize - 1);
+            let coordinator = commands.first().map_or(0, |(event, _)| event.0 as usize - 1);
             for (event_id, begin) in commands {
-                assert_eq!(client.ask(SaleId(event_id), &begin).await, StepReply::Done);
+                assert_eq!(client.ask(event_id, &begin).await, StepReply::Done);
             }
             if report.added == 0 {
                 true

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use super::chunk::{self, ChunkKind, Meta, StoredRow};
 use super::keys;
-use super::store::{Batch, IndexStore, StoreError};
+use super::store::{Batch, IndexStore, StoreError, damaged, load_prefix};
 
 /// The number of rows in a full chunk, which takes about 50 KB. Tests use a small number to get many chunks.
 pub(super) const CHUNK_ROWS: usize = if cfg!(test) { 4 } else { 512 };
@@ -36,37 +36,20 @@ struct Tail {
 impl Archive {
     pub fn open(store: &dyn IndexStore) -> Result<Archive, StoreError> {
         let mut archive = Archive::default();
-        let mut is_valid = true;
-        store.scan_prefix(keys::METAS, &mut |key, value| {
-            match (keys::number(key), Meta::decode(value)) {
-                (Some(number), Some(meta)) => {
-                    archive.next_number = archive.next_number.max(number + 1);
-                    archive.metas.insert(number, meta);
-                }
-                _ => is_valid = false,
-            }
-            is_valid
+        load_prefix(store, keys::METAS, |number, value| {
+            archive.metas.insert(number, Meta::decode(value)?);
+            archive.next_number = archive.next_number.max(number + 1);
+            Some(())
         })?;
-        store.scan_prefix(keys::SHORT_CHUNKS, &mut |key, value| {
-            match (keys::number(key), chunk::decode(value)) {
-                (Some(number), Some(rows)) => {
-                    archive.next_number = archive.next_number.max(number + 1);
-                    is_valid = archive.load_short_chunk(number, rows);
-                }
-                _ => is_valid = false,
-            }
-            is_valid
+        load_prefix(store, keys::SHORT_CHUNKS, |number, value| {
+            let rows = chunk::decode(value)?;
+            let tail = &mut archive.tails[ChunkKind::from_state(rows.first()?.row.state)? as usize];
+            tail.rows.extend(rows);
+            tail.numbers.push(number);
+            archive.next_number = archive.next_number.max(number + 1);
+            Some(())
         })?;
-        if is_valid { Ok(archive) } else { Err(damaged()) }
-    }
-
-    fn load_short_chunk(&mut self, number: u64, rows: Vec<StoredRow>) -> bool {
-        let kind = rows.first().and_then(|stored| ChunkKind::from_state(stored.row.state));
-        let Some(kind) = kind else { return false };
-        let tail = &mut self.tails[kind as usize];
-        tail.rows.extend(rows);
-        tail.numbers.push(number);
-        true
+        Ok(archive)
     }
 
     /// Adds orders and ended holds. Live holds are ignored.
@@ -130,8 +113,7 @@ impl Archive {
             // Each of the 256 shards of sled's cache evicts only after 64 accesses. A scan counts as one access to a
             // page, so it would leave several times as many pages in memory as these lookups do.
             for piece in 0..CHUNK_ROWS / PIECE_ROWS {
-                let key = keys::piece(number, piece);
-                bytes.extend(store.get(&key)?.ok_or_else(damaged)?);
+                bytes.extend(store.get(&keys::piece(number, piece))?.ok_or_else(damaged)?);
             }
         }
         chunk::decode(&bytes).filter(|rows| rows.len() == CHUNK_ROWS).ok_or_else(damaged)
@@ -159,10 +141,6 @@ impl Archive {
         }
         Ok(())
     }
-}
-
-pub(super) fn damaged() -> StoreError {
-    StoreError("a row is missing or damaged".into())
 }
 
 #[cfg(test)]

@@ -27,7 +27,6 @@ pub(super) enum ChunkKind {
 impl ChunkKind {
     pub const ALL: [ChunkKind; 3] = [ChunkKind::Orders, ChunkKind::Released, ChunkKind::Expired];
 
-    /// Returns `None` for a live hold, which is not stored in a chunk.
     pub(crate) fn from_state(state: RowState) -> Option<ChunkKind> {
         match state {
             RowState::Held => None,
@@ -193,8 +192,8 @@ impl Meta {
             && query.to_ms.is_none_or(|to| self.first.at_ms < to)
             && allowed.is_none_or(|sales| sales.iter().any(has_sale))
             && query.event.as_ref().is_none_or(has_sale)
-            && query.partner.is_none_or(|it| has(Tag::Partner(it.0)))
-            && query.buyer.is_none_or(|it| has(Tag::Buyer(it.0)))
+            && query.partner.is_none_or(|partner| has(Tag::Partner(partner.0)))
+            && query.buyer.is_none_or(|buyer| has(Tag::Buyer(buyer.0)))
             && query.id.is_none_or(has_id)
     }
 

@@ -102,10 +102,9 @@ impl<'l> Drain<'l> {
                 continue;
             }
             // Revisions are consecutive, so a jump means that changes were lost.
-            if change.revision.0 != watermark.revision + 1 {
-                return Outcome::Mismatch;
-            }
-            if self.fold(sale, &mut watermark, change) == Outcome::Mismatch {
+            if change.revision.0 != watermark.revision + 1
+                || self.fold(sale, &mut watermark, change) == Outcome::Mismatch
+            {
                 return Outcome::Mismatch;
             }
             watermark.revision = change.revision.0;
@@ -146,14 +145,8 @@ impl<'l> Drain<'l> {
                 seats,
                 ..held
             }),
-            Fact::OrderCancelled { order } => {
-                self.amend(sale, watermark, order, None);
-                Outcome::Applied
-            }
-            Fact::OrderShrunk { order, seats } => {
-                self.amend(sale, watermark, order, Some(seats));
-                Outcome::Applied
-            }
+            Fact::OrderCancelled { order } => self.amend(sale, watermark, order, None),
+            Fact::OrderShrunk { order, seats } => self.amend(sale, watermark, order, Some(seats)),
             Fact::SaleReopened { .. } => {
                 self.reopen(sale, watermark);
                 Outcome::Applied
@@ -171,23 +164,18 @@ impl<'l> Drain<'l> {
     }
 
     fn change_hold(&mut self, sale: SaleId, hold: HoldId, change: impl FnOnce(&mut Row)) -> Outcome {
-        let held = self.load(sale, hold);
-        match held.and_then(|pending| pending.latest.as_mut()) {
-            Some(row) => {
-                change(row);
-                Outcome::Applied
-            }
-            None => Outcome::Mismatch,
-        }
+        let Some(row) = self.load(sale, hold).and_then(|pending| pending.latest.as_mut()) else {
+            return Outcome::Mismatch;
+        };
+        change(row);
+        Outcome::Applied
     }
 
     /// Replaces a hold's row with its order's. The order inherits `live_hold`, so that the stored hold is still
     /// removed.
     fn confirm(&mut self, sale: SaleId, hold: HoldId, order: impl FnOnce(Row) -> Row) -> Outcome {
         let held = self.load(sale, hold).copied();
-        let Some((pending, row)) = held.and_then(|held| Some((held, held.latest?))) else {
-            return Outcome::Mismatch;
-        };
+        let Some((pending, row)) = held.and_then(|held| Some((held, held.latest?))) else { return Outcome::Mismatch };
         self.touched.remove(&(sale.0, RowId::Hold(hold)));
         let row = order(row);
         let id = RowId::Order(row.order.unwrap_or_default());
@@ -196,7 +184,7 @@ impl<'l> Drain<'l> {
     }
 
     /// Records an order's remaining seats, or its cancellation if `seats_left` is `None`.
-    fn amend(&mut self, sale: SaleId, watermark: &mut Watermark, order: OrderId, seats_left: Option<u32>) {
+    fn amend(&mut self, sale: SaleId, watermark: &mut Watermark, order: OrderId, seats_left: Option<u32>) -> Outcome {
         let pending = self.touched.get_mut(&(sale.0, RowId::Order(order)));
         match pending.and_then(|pending| pending.latest.as_mut()) {
             Some(row) => match seats_left {
@@ -210,9 +198,9 @@ impl<'l> Drain<'l> {
                 self.amended.push((sale.0, order, seats_left));
             }
         }
+        Outcome::Applied
     }
 
-    /// Handles a reset of the sale, which deletes all its orders.
     fn reopen(&mut self, sale: SaleId, watermark: &mut Watermark) {
         watermark.reopened = watermark.reopened.wrapping_add(1);
         watermark.cancellations = 0;
@@ -270,13 +258,10 @@ impl<'l> Drain<'l> {
         let mut rows = self.amended.len();
         let mut archived = Vec::new();
         let (mut ended, mut live) = (Vec::new(), Vec::new());
-        let (touched, replaced) = (self.touched.iter(), self.replaced.iter());
-        let touched = touched.map(|((sale, _), pending)| (*sale, pending));
-        let replaced = replaced.filter_map(|pending| Some((pending.latest?.sale.0, pending)));
+        let touched = self.touched.iter().map(|((sale, _), pending)| (*sale, pending));
+        let replaced = self.replaced.iter().filter_map(|pending| Some((pending.latest?.sale.0, pending)));
         for (sale, pending) in touched.chain(replaced) {
-            let Some(watermark) = self.watermarks.get(&sale) else {
-                continue;
-            };
+            let Some(watermark) = self.watermarks.get(&sale) else { continue };
             rows += 1;
             let Pending { live_hold, latest } = *pending;
             ended.extend(live_hold.map(|hold| (sale, hold.0)));

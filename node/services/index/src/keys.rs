@@ -33,7 +33,6 @@ pub(super) fn live(number: u64) -> Vec<u8> {
     prefixed(b'l', number)
 }
 
-/// Returns the prefix of all cancellations of a sale.
 pub(super) fn cancellations(sale: u64) -> Vec<u8> {
     prefixed(b's', sale)
 }
@@ -44,9 +43,7 @@ pub(super) fn seats_left(sale: u64, order: u128) -> Vec<u8> {
 }
 
 pub(super) fn cancellation(sale: u64, order: u128) -> Vec<u8> {
-    let mut key = cancellations(sale);
-    key.extend(order.to_be_bytes());
-    key
+    [&cancellations(sale)[..], &order.to_be_bytes()].concat()
 }
 
 pub(super) fn chunk(number: u64) -> Vec<u8> {
@@ -72,14 +69,8 @@ pub(super) fn number(key: &[u8]) -> Option<u64> {
 
 /// Returns the exclusive upper bound of the keys with this prefix, or `None` if there is none.
 pub(super) fn prefix_end(prefix: &[u8]) -> Option<Vec<u8>> {
-    let mut end = prefix.to_vec();
-    while let Some(last) = end.pop() {
-        if last < u8::MAX {
-            end.push(last + 1);
-            return Some(end);
-        }
-    }
-    None
+    let last = prefix.iter().rposition(|byte| *byte < u8::MAX)?;
+    Some([&prefix[..last], &[prefix[last] + 1]].concat())
 }
 
 fn prefixed(letter: u8, number: u64) -> Vec<u8> {

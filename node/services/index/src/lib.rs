@@ -101,7 +101,6 @@ impl Index {
         (Index { queries }, worker)
     }
 
-    /// Returns one page of matching rows.
     pub async fn search(&self, query: Query) -> Result<Page, QueryError> {
         let (reply, response) = oneshot::channel();
         let request = SearchRequest { query, reply };

@@ -9,11 +9,10 @@ use std::ops::Bound;
 
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
 
-use super::archive::damaged;
 use super::chunk::take;
 use super::keys;
 use super::row::{Row, RowState};
-use super::store::{Batch, IndexStore, StoreError};
+use super::store::{Batch, IndexStore, StoreError, damaged, load_prefix};
 
 /// The number of entries in a page, which takes about 40 KB. Tests use a small number to get many pages.
 const PAGE_ENTRIES: usize = if cfg!(test) { 4 } else { 512 };
@@ -61,15 +60,8 @@ enum Entry {
 impl Live {
     pub fn open(store: &dyn IndexStore) -> Result<Live, StoreError> {
         let mut live = Live::default();
-        let mut is_valid = true;
-        store.scan_prefix(keys::LIVE, &mut |key, value| {
-            match (keys::number(key), decode(value)) {
-                (Some(number), Some(entries)) => live.replay(number, &entries),
-                _ => is_valid = false,
-            }
-            is_valid
-        })?;
-        if is_valid { Ok(live) } else { Err(damaged()) }
+        load_prefix(store, keys::LIVE, |number, value| decode(value).map(|entries| live.replay(number, &entries)))?;
+        Ok(live)
     }
 
     fn replay(&mut self, number: u64, entries: &[Entry]) {
@@ -133,27 +125,21 @@ impl Live {
     /// Deletes the oldest page, and appends its current insertions again. Its removals can be dropped, because they
     /// only refer to this page or earlier ones.
     fn compact(&mut self, store: &dyn IndexStore, batch: &mut Batch) -> Result<(), StoreError> {
-        let Some(page) = self.pages.pop_front() else {
-            return Ok(());
-        };
+        let Some(page) = self.pages.pop_front() else { return Ok(()) };
         self.entries -= page.entries;
         let page_key = keys::live(page.number);
         // A page that this batch wrote is not in the store yet.
-        let in_batch = batch.writes.iter().find(|(key, value)| *key == page_key && value.is_some());
-        let bytes = match in_batch {
+        let bytes = match batch.writes.iter().find(|(key, value)| *key == page_key && value.is_some()) {
             Some((_, bytes)) => bytes.clone(),
             None => store.get(&page_key)?,
         };
         let entries = bytes.and_then(|bytes| decode(&bytes)).ok_or_else(damaged)?;
         batch.remove(page_key);
-        let current = entries.into_iter().filter(|entry| match entry {
-            Entry::Insert(row) => {
-                let held = self.holds.get(&key(row));
-                held.is_some_and(|held| held.page == page.number)
-            }
+        let is_current = |entry: &Entry| match entry {
+            Entry::Insert(row) => self.holds.get(&key(row)).is_some_and(|held| held.page == page.number),
             Entry::Remove(_) => false,
-        });
-        let current: Vec<Entry> = current.collect();
+        };
+        let current = entries.into_iter().filter(is_current).collect();
         self.append(current, batch);
         Ok(())
     }

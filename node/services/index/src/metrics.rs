@@ -14,7 +14,7 @@ pub enum Cause {
     /// The feed dropped some of the sale's changes.
     Gap,
     /// The changes were inconsistent with the stored rows.
-    Misfit,
+    Mismatch,
     /// The index was at a later revision than the sale.
     Ahead,
     /// The sale advanced without sending its changes, because a snapshot was installed.
@@ -23,7 +23,7 @@ pub enum Cause {
 
 impl Cause {
     const ALL: [Cause; 7] =
-        [Cause::Store, Cause::Format, Cause::New, Cause::Gap, Cause::Misfit, Cause::Ahead, Cause::Behind];
+        [Cause::Store, Cause::Format, Cause::New, Cause::Gap, Cause::Mismatch, Cause::Ahead, Cause::Behind];
 
     fn label(self) -> &'static str {
         match self {
@@ -31,7 +31,7 @@ impl Cause {
             Cause::Format => "format",
             Cause::New => "new",
             Cause::Gap => "gap",
-            Cause::Misfit => "misfit",
+            Cause::Mismatch => "misfit",
             Cause::Ahead => "ahead",
             Cause::Behind => "behind",
         }
@@ -101,7 +101,6 @@ impl IndexMetrics {
         self.up.set(i64::from(usable));
     }
 
-    /// Returns the number of rebuilds with this cause, for tests and the demo's report.
     #[cfg(test)]
     pub(crate) fn rebuilds(&self, cause: Cause) -> u64 {
         self.rebuilds.with_label_values(&[cause.label()]).get()

@@ -47,8 +47,8 @@ impl Rebuild {
         started_tick: u64,
     ) -> Result<Rebuild, StoreError> {
         let epoch = index.begin_rebuild(sale)?;
-        let revision = bookings.as_ref().map(|it| it.revision.0);
-        let rows = bookings.map_or(Vec::new(), |it| rows(sale, &it));
+        let revision = bookings.as_ref().map(|bookings| bookings.revision.0);
+        let rows = bookings.map_or(Vec::new(), |bookings| rows(sale, &bookings));
         Ok(Rebuild {
             sale,
             started_tick,
@@ -74,8 +74,7 @@ impl Rebuild {
             self.cleared = cleared < STEP_ROWS;
             return Ok(Progress::More(cleared));
         }
-        let epoch = self.epoch;
-        let stamp = |row| StoredRow { row, epoch, reopened: 0 };
+        let stamp = |row| StoredRow { row, epoch: self.epoch, reopened: 0 };
         let rows: Vec<StoredRow> = self.rows.by_ref().take(STEP_ROWS).map(stamp).collect();
         let written = rows.len();
         if written > 0 {
@@ -85,8 +84,7 @@ impl Rebuild {
             return Ok(Progress::More(written));
         }
         if let Some(revision) = self.revision {
-            let watermark = Watermark { revision, epoch, ..Watermark::default() };
-            index.finish_rebuild(self.sale, watermark)?;
+            index.finish_rebuild(self.sale, Watermark { revision, epoch: self.epoch, ..Watermark::default() })?;
         }
         Ok(Progress::Done(written))
     }
@@ -96,7 +94,6 @@ impl Rebuild {
     }
 }
 
-/// Returns the rows for all orders and live holds.
 fn rows(sale: SaleId, bookings: &Bookings) -> Vec<Row> {
     let orders = bookings.orders.iter().map(|order| Row {
         sale,

@@ -38,7 +38,6 @@ pub struct Row {
 }
 
 impl Row {
-    /// Returns the order ID, or the hold ID if there is no order.
     pub(super) fn id(&self) -> u128 {
         self.order.map_or(self.hold.0, |order| order.0)
     }

@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, HashMap};
 
 use onsale_core::ids::SaleId;
 
-use super::archive::{Archive, damaged};
+use super::archive::Archive;
 use super::chunk::StoredRow;
 use super::coalesce::Writes;
 use super::keys;
 use super::live::Live;
 use super::row::{Row, RowState};
-use super::store::{Batch, IndexStore, StoreError};
+use super::store::{Batch, IndexStore, StoreError, damaged, load_prefix};
 
 /// Records how far a sale is indexed. A sale without a watermark is hidden from searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -133,18 +133,15 @@ impl IndexState {
 
     /// Applies later cancellations and partial refunds to a stored row.
     pub(crate) fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
-        let cancellations = self.watermark(row.sale).map_or(0, |it| it.cancellations);
+        let cancellations = self.watermark(row.sale).map_or(0, |watermark| watermark.cancellations);
         // Skip both store lookups unless this is an order, and some stored order of its sale has changed.
-        let Some(order) = row.order.filter(|_| cancellations > 0) else {
-            return Ok(());
-        };
+        let Some(order) = row.order.filter(|_| cancellations > 0) else { return Ok(()) };
         let key = keys::cancellation(row.sale.0, order.0);
         if self.store.get(&key)?.is_some() {
             row.state = RowState::Cancelled;
         }
         let left = self.store.get(&keys::seats_left(row.sale.0, order.0))?;
-        let left = left.and_then(|left| left.first_chunk().copied());
-        row.seats = left.map_or(row.seats, u32::from_le_bytes);
+        row.seats = left.and_then(|left| left.first_chunk().copied()).map_or(row.seats, u32::from_le_bytes);
         Ok(())
     }
 
@@ -170,8 +167,7 @@ impl IndexState {
         self.next_epoch = self.next_epoch.wrapping_add(1);
         let mut batch = Batch::default();
         batch.remove(keys::watermark(sale.0));
-        let next = self.next_epoch.to_le_bytes().to_vec();
-        batch.put(keys::NEXT_EPOCH.to_vec(), next);
+        batch.put(keys::NEXT_EPOCH.to_vec(), self.next_epoch.to_le_bytes().to_vec());
         self.store.apply(batch)?;
         Ok(epoch)
     }
@@ -211,12 +207,9 @@ impl IndexState {
 
     /// Examines one chunk, and compacts it if most of its rows are stale. Returns false if there is nothing to sweep.
     pub fn sweep(&mut self) -> Result<bool, StoreError> {
-        let Some(from) = self.sweep_from else {
-            return Ok(false);
-        };
+        let Some(from) = self.sweep_from else { return Ok(false) };
         let mut batch = Batch::default();
-        let next = self.archive.metas.range(from..).next();
-        let Some(number) = next.map(|(number, _)| *number) else {
+        let Some((&number, _)) = self.archive.metas.range(from..).next() else {
             self.sweep_from = self.sweep_again.then_some(0);
             self.sweep_again = false;
             if self.sweep_from.is_none() {
@@ -250,15 +243,11 @@ fn is_current(watermarks: &HashMap<u64, Watermark>, stored: &StoredRow) -> bool 
 }
 
 fn load_watermarks(store: &dyn IndexStore) -> Result<HashMap<u64, Watermark>, StoreError> {
-    let (mut watermarks, mut is_valid) = (HashMap::new(), true);
-    store.scan_prefix(keys::WATERMARKS, &mut |key, value| {
-        match (keys::number(key), Watermark::decode(value)) {
-            (Some(sale), Some(watermark)) => is_valid = watermarks.insert(sale, watermark).is_none(),
-            _ => is_valid = false,
-        }
-        is_valid
+    let mut watermarks = HashMap::new();
+    load_prefix(store, keys::WATERMARKS, |sale, value| {
+        watermarks.insert(sale, Watermark::decode(value)?).is_none().then_some(())
     })?;
-    if is_valid { Ok(watermarks) } else { Err(damaged()) }
+    Ok(watermarks)
 }
 
 /// Watermarks by sale ID.

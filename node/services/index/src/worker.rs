@@ -223,9 +223,7 @@ impl Worker {
 
     /// Writes the feed's changes as one batch, and invalidates the sales whose changes cannot be applied.
     fn drain(&mut self) -> Result<(), StoreError> {
-        let Some(index) = &mut self.index else {
-            return Ok(());
-        };
+        let Some(index) = &mut self.index else { return Ok(()) };
         let mut drain = Drain::new(index);
         let mut change_count = 0;
         let mut invalid = Vec::new();
@@ -243,20 +241,20 @@ impl Worker {
                 }
             };
             change_count += changes.len();
-            if let Some(rebuild) = self.rebuilding.as_mut().filter(|r| r.sale == sale) {
+            if let Some(rebuild) = self.rebuilding.as_mut().filter(|rebuild| rebuild.sale == sale) {
                 if !rebuild.buffer(changes) {
                     invalid.push((sale, Cause::Gap));
                 }
                 continue;
             }
-            let is_invalid = self.rebuild_at.contains_key(&sale.0) || invalid.iter().any(|(it, _)| *it == sale);
+            let is_invalid = self.rebuild_at.contains_key(&sale.0) || invalid.iter().any(|(other, _)| *other == sale);
             if is_invalid {
                 continue;
             }
             if index.watermark(sale).is_none() {
                 invalid.push((sale, Cause::New));
             } else if drain.apply(sale, &changes) == Outcome::Mismatch {
-                invalid.push((sale, Cause::Misfit));
+                invalid.push((sale, Cause::Mismatch));
             }
         }
         let writes = drain.finish()?;
@@ -280,14 +278,14 @@ impl Worker {
 
     /// Hides a sale from searches, and schedules its rebuild for the end of its backoff.
     fn invalidate(&mut self, sale: SaleId, cause: Cause) {
-        if self.rebuilding.as_ref().is_some_and(|r| r.sale == sale) {
+        if self.rebuilding.as_ref().is_some_and(|rebuild| rebuild.sale == sale) {
             self.end_rebuild();
         }
         if let Some(index) = &mut self.index {
             index.invalidate(sale);
         }
         let backoff = self.backoffs.get_mut(&sale.0);
-        let due = backoff.as_ref().map_or(0, |it| it.until).max(self.tick);
+        let due = backoff.as_ref().map_or(0, |backoff| backoff.until).max(self.tick);
         if self.rebuild_at.insert(sale.0, due).is_none() {
             if let Some(backoff) = backoff {
                 backoff.on_invalidation(self.tick);
@@ -320,9 +318,7 @@ impl Worker {
     /// Starts the rebuild that has been due the longest. Returns false if none is due.
     async fn begin_rebuild(&mut self) -> Result<bool, StoreError> {
         let due = self.rebuild_at.iter().filter(|(_, due)| **due <= self.tick);
-        let Some((sale, _)) = due.min_by_key(|(_, due)| **due) else {
-            return Ok(false);
-        };
+        let Some((sale, _)) = due.min_by_key(|(_, due)| **due) else { return Ok(false) };
         let sale = SaleId(*sale);
         let bookings = self.source.bookings(sale).await;
         let is_local = |sales: Vec<SaleId>| sales.contains(&sale);
@@ -340,23 +336,18 @@ impl Worker {
 
     /// Applies the changes that were buffered during the rebuild.
     fn complete_rebuild(&mut self) -> Result<(), StoreError> {
-        let (Some(rebuild), Some(index)) = (self.end_rebuild(), &mut self.index) else {
-            return Ok(());
-        };
+        let (Some(rebuild), Some(index)) = (self.end_rebuild(), &mut self.index) else { return Ok(()) };
         if !rebuild.sale_exists() {
             self.backoffs.remove(&rebuild.sale.0);
             return Ok(());
         }
         let mut drain = Drain::new(index);
-        let mut mismatch = false;
-        for changes in &rebuild.waiting {
-            mismatch = mismatch || drain.apply(rebuild.sale, changes) == Outcome::Mismatch;
-        }
+        let mismatch = rebuild.waiting.iter().any(|changes| drain.apply(rebuild.sale, changes) == Outcome::Mismatch);
         let writes = drain.finish()?;
         self.budget -= writes.rows as i64;
         index.write(writes)?;
         if mismatch {
-            self.invalidate(rebuild.sale, Cause::Misfit);
+            self.invalidate(rebuild.sale, Cause::Mismatch);
         }
         Ok(())
     }
@@ -372,9 +363,7 @@ impl Worker {
 
     /// Compares the watermarks of the next batch of sales with their revisions, and removes sales that left the node.
     async fn compare_revisions(&mut self) {
-        let (Some(mut sales), Some(index)) = (self.source.sales(), &mut self.index) else {
-            return;
-        };
+        let (Some(mut sales), Some(index)) = (self.source.sales(), &mut self.index) else { return };
         sales.sort();
         let is_local = |sale: &u64| sales.binary_search(&SaleId(*sale)).is_ok();
         let departed: Vec<u64> = index.indexed_sales().filter(|sale| !is_local(sale)).collect();
@@ -390,15 +379,12 @@ impl Worker {
         let emptied = std::mem::take(&mut self.feed_was_emptied);
         let mut lag = 0;
         for sale in batch {
-            let is_invalid =
-                self.rebuild_at.contains_key(&sale.0) || self.rebuilding.as_ref().is_some_and(|r| r.sale == sale);
-            // Skip sales whose rebuild is already scheduled or running.
-            let Some(revision) = self.source.revision(sale).await.filter(|_| !is_invalid) else {
-                continue;
-            };
+            let is_invalid = self.rebuild_at.contains_key(&sale.0)
+                || self.rebuilding.as_ref().is_some_and(|rebuild| rebuild.sale == sale);
+            let Some(revision) = self.source.revision(sale).await.filter(|_| !is_invalid) else { continue };
             let before = self.last_revisions.insert(sale.0, revision.0);
             let watermark = self.index.as_ref().and_then(|index| index.watermark(sale));
-            match watermark.map(|it| it.revision) {
+            match watermark.map(|watermark| watermark.revision) {
                 None => self.invalidate(sale, Cause::New),
                 Some(indexed) if indexed > revision.0 => self.invalidate(sale, Cause::Ahead),
                 Some(indexed) => {
@@ -415,9 +401,7 @@ impl Worker {
     }
 
     fn search(&mut self, query: &Query) -> Result<Page, QueryError> {
-        let Some(index) = &self.index else {
-            return Err(QueryError::Unavailable);
-        };
+        let Some(index) = &self.index else { return Err(QueryError::Unavailable) };
         match search::run_query(index, query) {
             Ok(mut page) => {
                 page.sales_missing = self.sales_missing();

@@ -6,6 +6,7 @@ use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
 use onsale_api::sets::set_of;
 use onsale_api::table::Kind::{Count, Money, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Provenance, Row, Table};
+use onsale_core::ids::SaleId;
 
 use crate::EventFacts;
 
@@ -13,17 +14,17 @@ use crate::EventFacts;
 type Amount = (&'static str, fn(&Revenue) -> i64);
 
 /// The columns before and after those for the individual tax rates.
-const BEFORE_RATES: [Amount; 3] = [("sales", |it| it.sales), ("refunds", |it| it.refunds), ("gross", gross)];
+const BEFORE_RATES: [Amount; 3] = [("sales", |sum| sum.sales), ("refunds", |sum| sum.refunds), ("gross", gross)];
 const AFTER_RATES: [Amount; 9] = [
     ("tax", tax),
-    ("net", |it| gross(it).wrapping_sub(tax(it))),
-    ("ticket_income", |it| it.ticket_income),
-    ("fee_income", |it| it.fee_income),
-    ("commission", |it| it.commission),
-    ("platform_discounts", |it| it.platform_discounts),
-    ("discounts", |it| it.discounts),
-    ("voucher_change", |it| it.voucher_change),
-    ("provider_fees", |it| it.provider_fees),
+    ("net", |sum| gross(sum).wrapping_sub(tax(sum))),
+    ("ticket_income", |sum| sum.ticket_income),
+    ("fee_income", |sum| sum.fee_income),
+    ("commission", |sum| sum.commission),
+    ("platform_discounts", |sum| sum.platform_discounts),
+    ("discounts", |sum| sum.discounts),
+    ("voucher_change", |sum| sum.voucher_change),
+    ("provider_fees", |sum| sum.provider_fees),
 ];
 
 fn gross(revenue: &Revenue) -> i64 {
@@ -37,7 +38,7 @@ fn tax(revenue: &Revenue) -> i64 {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Group {
     /// An event's start time and ID.
-    Event(i64, u64),
+    Event(i64, SaleId),
     Dates(String),
 }
 
@@ -67,8 +68,7 @@ impl Accounting {
     }
 
     pub fn into_table(self) -> Table {
-        let sums = self.rows.values().map(|(_, sum)| sum);
-        let rates = set_of(sums.flat_map(|sum| sum.tax.keys().copied()));
+        let rates = set_of(self.rows.values().map(|(_, sum)| sum).flat_map(|sum| sum.tax.keys().copied()));
         let mut columns = match self.by {
             AccountingRows::Event => vec![
                 Column::new("event", Text),

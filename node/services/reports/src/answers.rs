@@ -19,14 +19,16 @@ impl AnswerColumns {
     pub fn of(sale: &Sale, list: List) -> Option<AnswerColumns> {
         let mut questions = sale.options().questions.clone();
         let is_used = !questions.is_empty() || sale.vault().has_answers();
-        questions.retain(|it| list == List::Tickets || !it.is_per_ticket);
+        questions.retain(|question| list == List::Tickets || !question.is_per_ticket);
         is_used.then_some(AnswerColumns { list, questions })
     }
 
     pub fn columns(&self) -> Vec<Column> {
         let other = Column::new("other_answers", Kind::Text);
-        let columns =
-            self.questions.iter().map(|it| Column { name: format!("answer_{}", it.id).into(), ..other.clone() });
+        let columns = self
+            .questions
+            .iter()
+            .map(|question| Column { name: format!("answer_{}", question.id).into(), ..other.clone() });
         columns.chain([other.clone()]).collect()
     }
 
@@ -34,12 +36,12 @@ impl AnswerColumns {
     pub fn extend(&self, rows: &mut [Row], order: &OrderFacts, answers: &[QuestionAnswer]) {
         for (at, row) in rows.iter_mut().enumerate() {
             let ticket = order.tickets.get(at).filter(|_| self.list == List::Tickets);
-            let place = ticket.map_or(WHOLE_ORDER, |it| position_of(it.number.place));
+            let place = ticket.map_or(WHOLE_ORDER, |ticket| position_of(ticket.number.place));
             let mut cells = vec![Vec::new(); self.questions.len() + 1];
-            for answer in answers.iter().filter(|it| [WHOLE_ORDER, place].contains(&it.place)) {
-                let column = self.questions.iter().position(|it| it.id == answer.question_id);
+            for answer in answers.iter().filter(|answer| [WHOLE_ORDER, place].contains(&answer.place)) {
+                let column = self.questions.iter().position(|question| question.id == answer.question_id);
                 // An answer to another wording says which.
-                let text = if column.is_some_and(|it| self.questions[it].label == answer.label) {
+                let text = if column.is_some_and(|at| self.questions[at].label == answer.label) {
                     answer.value.clone()
                 } else {
                     format!("{}: {}", answer.label, answer.value)

@@ -31,8 +31,7 @@ pub fn prepare(table: &mut Table, format: Format) {
         return;
     }
     let zone = Zone::find(&table.about.zone).unwrap_or_default();
-    let start = zone.parse_time(&table.about.starts_at);
-    let start = start.map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
+    let start = zone.parse_time(&table.about.starts_at).map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
     table.columns.extend([Column::new("event", Kind::Text), Column::new("starts_at", Kind::Timestamp)]);
     for row in &mut table.rows {
         row.extend([Cell::text(&table.about.event), start.clone()]);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use onsale_api::table::Cell;
 use onsale_api::time_zone::Zone;
 use onsale_core::check_in::Scan;
-use onsale_core::ids::{PartnerId, SeatRef};
+use onsale_core::ids::{PartnerId, SaleId, SeatRef};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::SectionPlanes;
@@ -25,7 +25,7 @@ use onsale_proto::channel::v1::SeatMap;
 /// A snapshot of an event, taken when a report starts.
 #[derive(Clone, Default)]
 pub struct EventFacts {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     pub starts_at_ms: i64,
     pub zone: Zone,
@@ -95,13 +95,14 @@ impl EventFacts {
     /// Fills in the fields that come from the sale.
     pub fn with_sale(self, sale: &Sale) -> EventFacts {
         let (counts, orders) = (sale.counts(), sale.orders_placed());
-        let placed_at =
-            |number| sale.nth_order(number).and_then(|id| sale.order(id)).map_or(0, |it| sale.date_of(it.placed_at_ms));
+        let placed_at = |number| {
+            sale.nth_order(number).and_then(|id| sale.order(id)).map_or(0, |order| sale.date_of(order.placed_at_ms))
+        };
         EventFacts {
             revision: sale.revision().0,
             orders,
             span_ms: (placed_at(0), placed_at(orders.saturating_sub(1))),
-            currency: sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals)),
+            currency: sale.price_list().map(|(_, prices)| (prices.list.currency.clone(), prices.list.decimals)),
             sellable: counts.free + counts.held + counts.sold,
             census: sale.room().map(|room| room.visitor_counts()),
             shares_buyers: sale.rules().shared_buyers,
@@ -132,9 +133,7 @@ impl EventFacts {
 
     /// Returns a seat's row index, which is `None` in a standing area, and its category.
     pub(crate) fn row_and_category(&self, place: SeatRef) -> (Option<usize>, u32) {
-        let Some(section) = self.map.sections.get(usize::from(place.section)) else {
-            return (None, 0);
-        };
+        let Some(section) = self.map.sections.get(usize::from(place.section)) else { return (None, 0) };
         // Seats are numbered through the whole section. With rows of 10, seat 23 is at index 3 of the row with index 2.
         let mut seat = place.seat as usize;
         for (index, row) in section.rows.iter().enumerate() {
@@ -198,8 +197,7 @@ impl OrderFacts {
         let issued = sale.issued_ticket_count(id);
         let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
             let ticket = TicketNumber { order: number, place };
-            let scans = sale.ticket_record(ticket)?.scans.iter();
-            let valid = scans.filter(|scan| scan.used_valid_code());
+            let valid = sale.ticket_record(ticket)?.scans.iter().filter(|scan| scan.used_valid_code());
             Some((place, valid.cloned().collect()))
         });
         // A plain cancellation leaves no after-sale record, and refunds the whole total.
@@ -229,8 +227,7 @@ impl OrderFacts {
         for ticket in &mut self.tickets {
             ticket.holder = decryptor.decrypt(ticket.sealed_holder.as_ref())?.name;
         }
-        let mut tickets = self.tickets.iter();
-        Ok(self.contact.is_some() || tickets.any(|ticket| ticket.sealed_holder.is_some()))
+        Ok(self.contact.is_some() || self.tickets.iter().any(|ticket| ticket.sealed_holder.is_some()))
     }
 
     pub fn is_paid(&self) -> bool {
@@ -247,8 +244,7 @@ impl OrderFacts {
     pub fn total(&self) -> i64 {
         // A cancelled order contributes only the amount withheld.
         let priced = self.priced.as_ref().filter(|_| self.is_paid());
-        let total = priced.map_or(0, |priced| priced.price.total);
-        total.saturating_add(self.withheld)
+        priced.map_or(0, |priced| priced.price.total).saturating_add(self.withheld)
     }
 
     pub fn first_entry(&self, ticket: &TicketFacts) -> Option<&Scan> {

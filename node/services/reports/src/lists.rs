@@ -1,6 +1,4 @@
 //! The columns and rows of the order list and the ticket list.
-//!
-//! A `kind` is the index of a ticket type.
 
 use onsale_api::table::Kind::{Count, Money, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Row};
@@ -107,13 +105,13 @@ impl List {
             return rows.push(with_shared_cells(order_cells(event, facts), &amounts));
         }
         let mut discounts = vec![0; facts.tickets.len()];
-        for off in priced.iter().flat_map(|priced| &priced.price.discounts) {
-            if let Some(discount) = discounts.get_mut(usize::from(off.ticket)) {
-                *discount += off.amount;
+        for applied in priced.iter().flat_map(|priced| &priced.price.discounts) {
+            if let Some(discount) = discounts.get_mut(usize::from(applied.ticket)) {
+                *discount += applied.amount;
             }
         }
         for (ticket, discount) in facts.tickets.iter().zip(discounts) {
-            let rate = priced.zip(ticket.kind).map(|(it, kind)| tax_ppm(it, kind));
+            let rate = priced.zip(ticket.kind).map(|(priced, kind)| tax_ppm(priced, kind));
             let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
             let entry = facts.first_entry(ticket);
             let number = TicketId::current_number(event.event_id, ticket.number, order.id, ticket.number_ending);
@@ -148,7 +146,7 @@ fn order_amounts(priced: &PriceWithList) -> [i64; 3] {
         tickets += list.tax(&Vec::from_iter(price.tickets.iter().map(taxed)));
     }
     [
-        price.discounts.iter().map(|off| off.amount).sum(),
+        price.discounts.iter().map(|discount| discount.amount).sum(),
         // The fees are whatever the total includes beyond the tickets.
         (price.total - tickets).max(0),
         price.tax,

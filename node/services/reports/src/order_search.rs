@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use onsale_api::reports::Filter;
 use onsale_api::requests::parse_partner_key;
+use onsale_core::ids::SaleId;
 use onsale_core::order::Order;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
@@ -36,7 +37,7 @@ impl OrderSearch {
     /// `map` is only needed if the text may name seats or a section. Without `master`, personal data is not searched.
     pub fn new(
         filter: Filter,
-        event_id: u64,
+        event_id: SaleId,
         map: &SeatMap,
         master: Option<Arc<MasterKeys>>,
         sale: &Sale,
@@ -62,7 +63,7 @@ impl OrderSearch {
             person: master.map(|master| PersonSearch::new(master, event_id, text)),
             id: parse_partner_key("q", text).ok().filter(|id| *id != 0),
             seats: onsale_plan::names::resolve_all(map, text),
-            sections: named_sections(map.sections.iter().map(|it| it.name.as_str()), text),
+            sections: named_sections(map.sections.iter().map(|section| section.name.as_str()), text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
             filter,
         }
@@ -77,9 +78,7 @@ impl OrderSearch {
 
     /// Returns whether the order with this zero-based number matches.
     pub fn matches(&self, sale: &Sale, number: u32) -> bool {
-        let Some(order) = sale.nth_order(number).and_then(|id| sale.order(id)) else {
-            return false;
-        };
+        let Some(order) = sale.nth_order(number).and_then(|id| sale.order(id)) else { return false };
         let filter = &self.filter;
         filter.state.is_none_or(|state| state == order.state)
             && filter.partner.is_none_or(|id| id == order.partner.0)
@@ -87,23 +86,19 @@ impl OrderSearch {
             && (filter.words.trim().is_empty()
                 || self.numbers.contains(&number)
                 || self.matches_id_or_seat(&order)
-                || sale.order_references(order.id).any(|it| it.eq_ignore_ascii_case(filter.words.trim()))
+                || sale.order_references(order.id).any(|reference| reference.eq_ignore_ascii_case(filter.words.trim()))
                 || self.matches_section(sale, &order)
                 || self.matches_person(sale, number, &order))
     }
 
     fn matches_person(&self, sale: &Sale, number: u32, order: &Order) -> bool {
-        let Some(person) = &self.person else {
-            return false;
-        };
-        let runs = order.seats.as_slice().iter();
-        let seats: usize = runs.map(|run| usize::from(run.count)).sum();
+        let Some(person) = &self.person else { return false };
+        let seats: usize = order.seats.as_slice().iter().map(|run| usize::from(run.count)).sum();
         // Returned tickets keep their positions in the order, so they count towards the positions to search.
         let returned = sale.after_sale_record(order.id).map_or(0, |record| record.gone.len());
         let places = (0..=u16::MAX).take(seats + returned);
         let holders = places.filter_map(|place| sale.holder(TicketNumber { order: number, place }));
-        let mut people = sale.contact(order.id).into_iter().chain(holders);
-        people.any(|envelope| person.matches(envelope))
+        sale.contact(order.id).into_iter().chain(holders).any(|envelope| person.matches(envelope))
     }
 
     fn matches_section(&self, sale: &Sale, order: &Order) -> bool {
@@ -111,7 +106,10 @@ impl OrderSearch {
         // A pass also takes a place on each of its days, but refunding one day must not refund the passes.
         order.seats.as_slice().iter().any(|run| is_named(run.section))
             && (sale.inventory().passes.is_empty()
-                || sale.tickets(order.id).ok().is_none_or(|all| all.iter().any(|it| is_named(it.place.section))))
+                || sale
+                    .tickets(order.id)
+                    .ok()
+                    .is_none_or(|all| all.iter().any(|ticket| is_named(ticket.place.section))))
     }
 
     fn matches_id_or_seat(&self, order: &Order) -> bool {
@@ -133,7 +131,7 @@ impl OrderSearch {
 
 /// Returns whether a search text is neither an email address nor a plain number.
 pub fn may_name_section(text: &str) -> bool {
-    !text.contains('@') && text.contains(|it: char| it.is_alphabetic() || "-:".contains(it))
+    !text.contains('@') && text.contains(|c: char| c.is_alphabetic() || "-:".contains(c))
 }
 
 /// Returns the sections with this name or, if there is none, those whose names contain its words in order.
@@ -143,7 +141,7 @@ fn named_sections<'a>(names: impl Iterator<Item = &'a str>, text: &str) -> BTree
         return BTreeSet::new();
     }
     let mut found = Vec::from_iter((0..=u16::MAX).zip(names.map(onsale_units::text::words)));
-    found.retain(|(_, words)| words.windows(wanted.len()).any(|it| it == wanted));
+    found.retain(|(_, words)| words.windows(wanted.len()).any(|window| window == wanted));
     if found.iter().any(|(_, words)| *words == wanted) {
         found.retain(|(_, words)| *words == wanted);
     }

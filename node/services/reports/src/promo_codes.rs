@@ -49,7 +49,7 @@ impl CodeReport {
         let mut codes = BTreeMap::<_, Usage>::new();
         for (kind, id, eligibility) in prices.list.code_targets() {
             let target = Target::new(kind, id);
-            let added = added.0.get(&target).into_iter().flat_map(|it| it.values());
+            let added = added.0.get(&target).into_iter().flat_map(|codes| codes.values());
             let listed = eligibility.codes.iter().map(|code| (code, "price list"));
             for (code, source) in added.map(|code| (code, "added")).chain(listed) {
                 let key = (target.clone(), code.clone());
@@ -81,17 +81,13 @@ impl CodeReport {
     pub fn add_order(&mut self, sale: &Sale, number: u32) {
         let order = sale.nth_order(number).and_then(|id| sale.order(id));
         let order = order.filter(|order| order.state == OrderState::Paid);
-        let Some(priced) = order.and_then(|order| sale.price_of_order(order.id)) else {
-            return;
-        };
+        let Some(priced) = order.and_then(|order| sale.price_of_order(order.id)) else { return };
         for entry in priced.price.codes.counted() {
             let rule = entry.target.rule_in(&priced.price_list.list);
-            // The discounts that this code's rule gave.
-            let off = priced.price.discounts.iter().filter(|off| Some(off.rule) == rule);
-            let key = (entry.target.clone(), entry.code.clone());
-            let usage = self.codes.entry(key).or_default();
+            let discounts = priced.price.discounts.iter().filter(|discount| Some(discount.rule) == rule);
+            let usage = self.codes.entry((entry.target.clone(), entry.code.clone())).or_default();
             usage.orders.push(number + 1);
-            usage.discount = off.fold(usage.discount, |sum, off| sum.saturating_add(off.amount));
+            usage.discount = discounts.map(|discount| discount.amount).fold(usage.discount, i64::saturating_add);
         }
     }
 
@@ -100,17 +96,17 @@ impl CodeReport {
         let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
         // A removed code has no source, and no uses left.
         let limit = match usage.source {
-            Some(_) => target.audience_in(list).and_then(|it| it.code_limit()),
+            Some(_) => target.audience_in(list).and_then(|audience| audience.code_limit()),
             None => Some(0),
         };
-        let shared = self.allowances.iter().filter(|it| it.target == target);
-        let shared = shared.filter_map(|it| u32::try_from(*it.left.get(&Counter::Code { code: code.clone() })?).ok());
+        let shared = self.allowances.iter().filter(|allowance| allowance.target == target);
+        let shared = shared
+            .filter_map(|allowance| u32::try_from(*allowance.left.get(&Counter::Code { code: code.clone() })?).ok());
         let left = shared.chain(limit.map(|max| max.saturating_sub(uses))).min();
         let id = |kind| {
             if target.kind == kind { Cell::text(&target.id) } else { Cell::Empty }
         };
-        let listed = usage.orders.iter().take(ORDER_NUMBERS_MAX);
-        let mut numbers: Vec<_> = listed.map(u32::to_string).collect();
+        let mut numbers: Vec<_> = usage.orders.iter().take(ORDER_NUMBERS_MAX).map(u32::to_string).collect();
         numbers.extend((usage.orders.len() > ORDER_NUMBERS_MAX).then(|| "…".to_owned()));
         Some(vec![
             Cell::Text(display(&code)),

@@ -68,12 +68,9 @@ impl RevenueWalk {
     }
 
     fn add(&mut self, line: RevenueLine) {
-        let part = self.parts.iter().find(|(it, _)| it.contains(&line.at_ms));
-        let Some((_, zone)) = part.filter(|_| line.at_ms < self.period_ms.end) else {
-            return;
-        };
-        let local = zone.local(line.at_ms as i64);
-        let day = local.clock_ms().div_euclid(DAY_MS);
+        let part = self.parts.iter().find(|(period, _)| period.contains(&line.at_ms));
+        let Some((_, zone)) = part.filter(|_| line.at_ms < self.period_ms.end) else { return };
+        let day = zone.local(line.at_ms as i64).clock_ms().div_euclid(DAY_MS);
         let revenue = self.days.entry((day, line.currency)).or_default();
         let sum = match line.item {
             RevenueItem::Sales => &mut revenue.sales,
@@ -93,8 +90,7 @@ impl RevenueWalk {
 
     pub fn finish(self) -> DailyRevenue {
         let utc = Zone::default();
-        let days = self.days.into_iter();
-        let days = days.filter(|(_, revenue)| *revenue != Revenue::default());
+        let days = self.days.into_iter().filter(|(_, revenue)| *revenue != Revenue::default());
         let days = days.map(|((day, currency), revenue)| RevenueDay {
             day: utc.civil(day * DAY_MS).date().to_string(),
             currency: currency_name(currency),

@@ -264,9 +264,7 @@ impl Tally for WeeklySales {
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let (weeks, mut so_far, mut places_so_far) = (std::mem::take(&mut self.0), 0, 0);
         // Weeks count down to the event, so the last week has the lowest number.
-        let (Some(&last), Some(&first)) = (weeks.keys().next(), weeks.keys().next_back()) else {
-            return Vec::new();
-        };
+        let (Some(&last), Some(&first)) = (weeks.keys().next(), weeks.keys().next_back()) else { return Vec::new() };
         let rows = (last..=first).rev().map(|week| {
             let (tickets, places) = weeks.get(&week).copied().unwrap_or_default();
             places_so_far += places;

@@ -84,7 +84,6 @@ impl Workbook {
         write_row(&mut xml, &totals, Weight::Bold);
         let by_currency = self.totals.by_currency();
         if by_currency.len() > 1 {
-            // Start another sheet if the totals by currency do not fit on this one.
             if self.totals.rows + by_currency.len() as u64 > SHEET_ROWS * self.sheets as u64 {
                 self.end_sheet(&std::mem::take(&mut xml))?;
                 self.begin_table()?;
@@ -99,7 +98,7 @@ impl Workbook {
         self.end_sheet(&xml)?;
 
         let about = &self.about;
-        let revision = about.revision.map(|it| it.to_string()).unwrap_or_default();
+        let revision = about.revision.map(|revision| revision.to_string()).unwrap_or_default();
         let lines = [
             ("Report", &about.report),
             ("Event", &about.event),
@@ -273,8 +272,7 @@ impl SharedBuffer {
 
 impl Write for SharedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let mut buffer = lock(&self.0);
-        buffer.write(bytes)
+        lock(&self.0).write(bytes)
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -3,7 +3,7 @@
 //! `redeem` scans a ticket, and returns the reason for refusing it, or "" if it is admitted. The number `2-4` is ticket
 //! 4 of order 2. A *lease* assigns seats to a box office, which can then sell them offline.
 
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_tickets::TicketId;
 use onsale_tools::local::api::Api;
@@ -102,7 +102,7 @@ fn gate_and_box_office_work_offline() {
     let order = OrderId(u128::from_be_bytes(given.order_id[..].try_into().unwrap()));
     let computed = [0, 1].map(|generation| {
         let number = TicketId::read_short(&received[0].number).unwrap();
-        TicketId::current_number(sale.event, number, order, NumberEnding::Public { generation })
+        TicketId::current_number(SaleId(sale.event), number, order, NumberEnding::Public { generation })
     });
     assert!(computed[0] != *old_number || computed[1] != *new_number);
     sale.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
@@ -143,7 +143,7 @@ fn gate_and_box_office_work_offline() {
     let number = TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        TicketId::current_number(sale.event + 1, number, OrderId(1), NumberEnding::Keyed { value: 0 }),
+        TicketId::current_number(SaleId(sale.event + 1), number, OrderId(1), NumberEnding::Keyed { value: 0 }),
         early[0].typed_number
     );
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);

@@ -22,8 +22,8 @@ pub struct Replica {
     pub applied_index: u64,
     pub revision: u64,
     pub digest: u64,
-    /// The number of places that the sections' bitmaps ("planes") and counters mark as sold.
-    pub sold_in_planes: u64,
+    /// The number of places that the sections' bitmaps and counters mark as sold.
+    pub marked_sold: u64,
     pub orders: Vec<StoredOrder>,
 }
 
@@ -86,7 +86,7 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, DumpError> {
     }
     let contents = snapshot.contents.ok_or(DumpError::Empty { node })?;
     let ones = |plane: &[u8]| -> u64 { plane.iter().map(|b| u64::from(b.count_ones())).sum() };
-    let sold_in_planes = contents.planes.iter().map(|plane| ones(&plane.sold) + u64::from(plane.sold_count)).sum();
+    let marked_sold = contents.planes.iter().map(|plane| ones(&plane.sold) + u64::from(plane.sold_count)).sum();
     let mut reader = Reader { bytes: &contents.orders, at: 0 };
     let mut orders = Vec::new();
     while reader.at < reader.bytes.len() {
@@ -108,7 +108,7 @@ pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, DumpError> {
         applied_index: snapshot.applied_index,
         revision: contents.revision,
         digest: contents.digest,
-        sold_in_planes,
+        marked_sold,
         orders,
     })
 }
@@ -132,6 +132,10 @@ fn read_totals(bytes: &[u8]) -> Option<HashMap<Id, i64>> {
     }
     Some(totals)
 }
+
+// The states of an order. Any other value is corrupt.
+const PAID: u8 = 1;
+const CANCELLED: u8 = 2;
 
 struct Reader<'a> {
     bytes: &'a [u8],
@@ -160,14 +164,13 @@ impl Reader<'_> {
                 first: u32::from_le_bytes(self.array()?),
             });
         }
-        // Treat any state other than paid (1) or cancelled (2) as corruption.
-        (state == 1 || state == 2).then_some(StoredOrder {
+        matches!(state, PAID | CANCELLED).then_some(StoredOrder {
             order,
             hold,
             buyer,
             placed_at_ms,
             payment: String::from_utf8_lossy(payment).into_owned(),
-            cancelled: state == 2,
+            cancelled: state == CANCELLED,
             seats,
             total: None,
         })

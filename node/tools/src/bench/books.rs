@@ -11,16 +11,17 @@ use onsale_proto::channel::v1::{Contact, StartPaymentRequest};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::Args;
+use super::setup::live_event;
+use super::{Args, Output};
 use crate::load::venue;
 use crate::local::LocalCluster;
-use crate::local::api::{self, NewEvent};
+use crate::local::api;
 
 const EVENTS: u32 = 10;
 const PRICES: &str = "currency = 'EUR'\ntax = 7\ntype = { id = 'adult' }\nprices = { Any = 50 }";
 const POLICY: &str = "[bank_transfer]\naccount_holder = 'Stadium'\niban = 'DE89370400440532013000'\npay_within = '1 h'";
 
-pub async fn run(args: &Args, count: u32) -> anyhow::Result<(String, String)> {
+pub async fn run(args: &Args, count: u32) -> anyhow::Result<Output> {
     let (mut text, mut json) = (String::new(), json!({ "workload": "books", "count": count }));
     let mut add = |name: &str, small: Duration, large: Duration| {
         let [small, large] = [small, large].map(|it| it.as_secs_f64());
@@ -31,25 +32,21 @@ pub async fn run(args: &Args, count: u32) -> anyhow::Result<(String, String)> {
     };
     add("bookings", bookings(args, count).await?, bookings(args, count * 10).await?);
     add("invoices", invoices(args, count).await?, invoices(args, count * 10).await?);
-    Ok((text, serde_json::to_string_pretty(&json)?))
-}
-
-fn cpu(local: &LocalCluster) -> Duration {
-    local.usage().iter().map(|it| it.cpu).sum()
+    Output::new(text, &json)
 }
 
 /// Uploads five statements, each of which repeats the earlier ones. A tenth of the bookings match no order.
 async fn bookings(args: &Args, count: u32) -> anyhow::Result<Duration> {
     let local = LocalCluster::start_async(args.settings()?).await?;
     let (unmatched, orders) = (count / 10, count - count / 10);
-    let mut texts = start_transfers(&local, orders, None).await?;
-    texts.extend((0..unmatched).map(|it| format!("Donation {it}")));
-    let (api, before) = (local.api(), cpu(&local));
+    let mut references = start_transfers(&local, orders, None).await?;
+    references.extend((0..unmatched).map(|number| format!("Donation {number}")));
+    let (api, before) = (local.api(), local.cpu());
     api::run_blocking(move || {
         let mut file = String::from("Date,Amount,Currency,Reference\n");
         let (mut paid, mut open) = (0, 0);
-        for (day, texts) in (1..).zip(texts.chunks(texts.len().div_ceil(5))) {
-            file.extend(texts.iter().map(|it| format!("2026-09-2{day},50.00,EUR,{it}\n")));
+        for (day, references) in (1..).zip(references.chunks(references.len().div_ceil(5))) {
+            file.extend(references.iter().map(|text| format!("2026-09-2{day},50.00,EUR,{text}\n")));
             let report = api.upload_statement(&file)?;
             paid += report["counts"]["paid"].as_u64().unwrap_or(0);
             open = report["open"].as_u64().unwrap_or(0);
@@ -61,7 +58,7 @@ async fn bookings(args: &Args, count: u32) -> anyhow::Result<Duration> {
         Ok(())
     })
     .await?;
-    Ok(cpu(&local) - before)
+    Ok(local.cpu() - before)
 }
 
 /// Issues invoices before payment, lists every page, and exports them. Checkouts issue them, so their time counts too.
@@ -71,7 +68,7 @@ async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
     let api = local.api();
     api::run_blocking(move || api.set_profile(SELLER)).await?;
     let contact = Contact { name: "Buyer".into(), invoice_to: "Firm, 2 High Street".into(), ..Default::default() };
-    let (api, before) = (local.api(), cpu(&local));
+    let (api, before) = (local.api(), local.cpu());
     start_transfers(&local, count, Some(&contact)).await?;
     api::run_blocking(move || {
         let (last, started) = (format!("INV-{count:05}"), Instant::now());
@@ -89,7 +86,7 @@ async fn invoices(args: &Args, count: u32) -> anyhow::Result<Duration> {
         Ok(())
     })
     .await?;
-    Ok(cpu(&local) - before)
+    Ok(local.cpu() - before)
 }
 
 /// Returns the references of new orders that await a transfer.
@@ -100,15 +97,7 @@ async fn start_transfers(local: &LocalCluster, orders: u32, contact: Option<&Con
         let plan = venue::plan("Stadium", orders / EVENTS / 200 + 1, 1_000);
         let mut events = Vec::new();
         for number in 0..EVENTS {
-            let event = NewEvent {
-                name: &format!("Match {number}"),
-                venue: "Stadium",
-                test_mode: false,
-                hold_ttl_s: 600,
-                plan: &plan,
-                dedupe: false,
-            };
-            let event = api.create_event(&event)?.event_id;
+            let event = api.create_event(&live_event(&format!("Match {number}"), &plan))?.event_id;
             api.set_prices(event, PRICES)?;
             api.set_policy(event, POLICY)?;
             api.command(event, "open")?;

@@ -16,20 +16,19 @@ use onsale_domain::command::Request;
 use onsale_domain::customers::{BLOCK_BITS, Block, Mirror, updates};
 use serde_json::json;
 
-use super::Args;
+use super::setup::live_event;
+use super::{Args, Output};
 use crate::load::venue;
 use crate::local::LocalCluster;
-use crate::local::api::{self, Api, NewEvent};
+use crate::local::api::{self, Api};
 
 const EVENT_ORDERS: u32 = 20_000;
 const SAMPLES: u32 = 200;
 const PRICES: &str = "currency = 'EUR'\ntax = 7\ntype = { id = 'adult' }\nprices = { Any = 50 }";
 
-pub async fn run(args: &Args, customers: u32) -> anyhow::Result<(String, String)> {
+pub async fn run(args: &Args, customers: u32) -> anyhow::Result<Output> {
     let (bytes, update_ms) = measure_organiser(customers)?;
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
-    let local = LocalCluster::start_async(settings).await?;
+    let local = LocalCluster::start_async(args.settings()?).await?;
     let start = Instant::now();
     let imports = (0..customers).step_by(EVENT_ORDERS as usize).map(|first| {
         let api = local.api();
@@ -50,7 +49,7 @@ pub async fn run(args: &Args, customers: u32) -> anyhow::Result<(String, String)
         text += &format!("  {name}: p50 {p50:.1} ms, p99 {p99:.1} ms\n");
         json[name] = json!({ "p50_ms": p50, "p99_ms": p99 });
     }
-    Ok((text, serde_json::to_string_pretty(&json)?))
+    Output::new(text, &json)
 }
 
 /// Returns the resident bytes per customer, and the longest time to take an image and then apply a batch.
@@ -72,7 +71,7 @@ fn measure_organiser(customers: u32) -> anyhow::Result<(u64, f64)> {
             let request = Request {
                 partner: PartnerId(0),
                 channel: ChannelId(0),
-                key: IdempotencyKey(0),
+                key: IdempotencyKey::NONE,
                 hash: 0,
                 command: command.into(),
             };
@@ -93,15 +92,8 @@ fn resident_bytes() -> anyhow::Result<u64> {
 }
 
 fn import(api: &Api, first: u32, orders: u32) -> anyhow::Result<()> {
-    let event = NewEvent {
-        name: &format!("Match {}", first / EVENT_ORDERS),
-        venue: "Stadium",
-        test_mode: false,
-        hold_ttl_s: 600,
-        plan: &venue::plan("Stadium", orders.div_ceil(1_000), 1_000),
-        dedupe: false,
-    };
-    let event = api.create_event(&event)?.event_id;
+    let plan = venue::plan("Stadium", orders.div_ceil(1_000), 1_000);
+    let event = api.create_event(&live_event(&format!("Match {}", first / EVENT_ORDERS), &plan))?.event_id;
     api.set_prices(event, PRICES)?;
     let mut file = String::from("Order;Barcode;Section;Row;Seat;Price;Name;Email\n");
     for at in 0..orders {
@@ -124,10 +116,8 @@ fn search(api: &Api, customers: u32) -> anyhow::Result<BTreeMap<&'static str, Ve
     for n in (0..SAMPLES).map(|sample| sample * (customers / SAMPLES)) {
         let mut start = Instant::now();
         let mut lap = |name| {
-            times
-                .entry(name)
-                .or_default()
-                .push(std::mem::replace(&mut start, Instant::now()).elapsed().as_secs_f64() * 1e3)
+            let elapsed = std::mem::replace(&mut start, Instant::now()).elapsed();
+            times.entry(name).or_default().push(elapsed.as_secs_f64() * 1e3);
         };
         let found = api.get_json(&format!("/v1/customers?q=fan{n}%40example.org"))?;
         lap("find_by_email");

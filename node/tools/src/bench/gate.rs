@@ -9,10 +9,11 @@ use onsale_tickets::{Scanner, Verdict};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Args;
+use super::setup::live_event;
+use super::{Args, Output};
 use crate::load::{TicketClient, venue};
 use crate::local::LocalCluster;
-use crate::local::api::{self, Api, NewEvent};
+use crate::local::api::{self, Api};
 
 const ORDER_SIZE: u32 = 10;
 
@@ -48,16 +49,12 @@ impl GateReport {
     }
 }
 
-pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
-    let local = LocalCluster::start_async(settings).await?;
+pub async fn run(args: &Args) -> anyhow::Result<Output> {
+    let local = LocalCluster::start_async(args.settings()?).await?;
     let (api, tickets) = (local.api(), args.tickets);
     let setup = api::run_blocking(move || {
         let plan = venue::plan("Stadium", tickets.div_ceil(5_000), 5_000);
-        let event =
-            NewEvent { name: "Gates", venue: "Stadium", test_mode: false, hold_ttl_s: 600, plan: &plan, dedupe: false };
-        let event_id = api.open_event(&event)?.event_id;
+        let event_id = api.open_event(&live_event("Gates", &plan))?.event_id;
         Ok((event_id, api.create_partner("Shop")?))
     });
     let (event, partner) = setup.await?;
@@ -68,14 +65,10 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
     let gate_count = args.concurrency.unwrap_or(32) as usize;
     let nodes = local.nodes().iter().cycle().take(gate_count);
     let gates: Vec<Api> = nodes.map(|node| Api::new(vec![node.http_address.clone()], local.operator_key())).collect();
-    let report = api::run_blocking(move || {
+    api::run_blocking(move || {
         let (online, offline) = codes.split_at(codes.len() / 2);
-        let mut report = GateReport {
-            workload: super::Workload::Gate.name(),
-            tickets: codes.len(),
-            gates: gates.len(),
-            ..GateReport::default()
-        };
+        let mut report =
+            GateReport { workload: "gate", tickets: codes.len(), gates: gates.len(), ..Default::default() };
         scan_online(&gates, event, online, &mut report)?;
         scan_offline(&gates[0], event, offline, &mut report)?;
         let totals: Value = serde_json::from_slice(&gates[0].read(event, "gate")?)?;
@@ -83,9 +76,9 @@ pub async fn run(args: &Args) -> anyhow::Result<GateReport> {
             totals["entered"] == codes.len() && totals["conflicts"] == json!([]),
             "unexpected check-in totals: {totals}"
         );
-        Ok(report)
-    });
-    report.await
+        Output::new(report.text(), &report)
+    })
+    .await
 }
 
 fn scan_online(gates: &[Api], event: u64, codes: &[String], report: &mut GateReport) -> anyhow::Result<()> {

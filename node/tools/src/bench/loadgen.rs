@@ -15,12 +15,14 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
 
+use super::buyer::{self, Transport};
 use super::measure::{Stats, Stopwatch};
 use super::setup::{Connection, Fixture};
 use super::stock::Stock;
 use super::tally::Tally;
 use super::workload::SeatRequest;
 use super::{Args, Mode, Workload, client, stream, unary};
+use crate::load::keys::IdGenerator;
 use crate::local::LocalCluster;
 use crate::local::api::{self, Api};
 
@@ -70,7 +72,6 @@ impl InFlight {
 }
 
 /// Generates the operations of one connection.
-#[derive(Clone)]
 pub struct Generator {
     pub stock: Rc<Stock>,
     /// The event IDs, which are used round-robin.
@@ -92,25 +93,24 @@ impl Generator {
         Some(Operation {
             number,
             event: self.events[(number % events) as usize],
-            seats: (self.shared.workload).ask(number / events, &self.shared.shuffled),
+            seats: self.shared.workload.seats(number / events, &self.shared.shuffled),
         })
     }
 }
 
-/// Runs one measurement.
 pub async fn run(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     LocalSet::new().run_until(measure(local, args, fixture)).await
 }
 
 async fn measure(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow::Result<Stats> {
     let mut rng = StdRng::seed_from_u64(args.seed);
-    let mut shuffled = args.workload.places();
+    let mut shuffled = args.workload.seats_to_shuffle();
     shuffled.shuffle(&mut rng);
     let slots = fixture.connections.iter().map(|it| it.calls).sum();
     let shared = Rc::new(Shared {
         workload: args.workload,
         calls_per_message: args.pack as usize,
-        tally: Tally::new()?,
+        tally: Tally::default(),
         in_flight: InFlight::new(slots),
         shuffled,
     });
@@ -126,7 +126,7 @@ async fn measure(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow
             Workload::Many => run_in_rounds(local, args, fixture, &shared, &stocks).await,
             Workload::Soldout => {
                 // Start measuring only when the event has sold out.
-                while shared.tally.refusals_ever() < u64::from(args.concurrency()) {
+                while shared.tally.refused_ever.get() < u64::from(args.concurrency()) {
                     tokio::time::sleep(Duration::from_millis(10)).await;
                 }
                 run_steadily(local, args, &shared).await
@@ -175,7 +175,7 @@ async fn connect(
         let generator = Generator { stock, events, shared: Rc::clone(shared) };
         // Each connection and run needs different IDs.
         let seed = args.seed << 32 ^ fixture.wall.now_ms() << 8 ^ index as u64;
-        let keys = crate::load::keys::IdGenerator::new(seed, &fixture.wall);
+        let keys = IdGenerator::new(seed, &fixture.wall);
         let channel = crate::load::connect::connect(&fixture.net, &connection.address)
             .await
             .with_context(|| format!("cannot connect to {}", connection.address))?;
@@ -186,14 +186,19 @@ async fn connect(
             Mode::Stream => tasks.spawn_local(stream::run(task, channel, key)),
             Mode::Client => {
                 let client = crate::load::connect::builder(vec![channel], &key).build()?;
-                tasks.spawn_local(client::run(task, client))
+                tasks.spawn_local(client::count_retries(client.clone(), Rc::clone(shared)));
+                tasks.spawn_local(buyer::run(task, Transport::Library(client)))
             }
-            Mode::Unary => tasks.spawn_local(unary::run(task, channel, key, None)),
-            Mode::UnaryMinimal => {
-                let io = fixture.net.dial(&connection.address).await?;
-                let client = Rc::new(unary::MinimalClient::new(&connection.address, key.as_bytes()));
-                tasks.spawn_local(Rc::clone(&client).run(io));
-                tasks.spawn_local(unary::run(task, channel, key, Some(client)))
+            Mode::Unary | Mode::UnaryMinimal => {
+                let mut minimal = None;
+                if args.mode == Mode::UnaryMinimal {
+                    let io = fixture.net.dial(&connection.address).await?;
+                    let client = Rc::new(unary::MinimalClient::new(&connection.address, key.as_bytes()));
+                    tasks.spawn_local(Rc::clone(&client).run(io));
+                    minimal = Some(client);
+                }
+                let caller = Box::new(unary::Caller::new(channel, key, minimal));
+                tasks.spawn_local(buyer::run(task, Transport::Unary(caller)))
             }
         };
     }
@@ -204,7 +209,7 @@ async fn connect(
 pub struct TaskState {
     pub shared: Rc<Shared>,
     pub generator: Generator,
-    pub keys: crate::load::keys::IdGenerator,
+    pub keys: IdGenerator,
     /// The connection's slots in `InFlight`.
     pub slots: std::ops::Range<usize>,
 }

@@ -1,5 +1,6 @@
 //! Measures the elapsed time, each process's CPU time and the nodes' counters over an interval.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -29,8 +30,8 @@ pub struct Stats {
     pub server_cpu: Vec<Duration>,
     pub resident_bytes: Vec<u64>,
     pub client_cpu: Duration,
-    /// Pairs of a rejection reason and its count.
-    pub reasons: Vec<(u16, u64)>,
+    /// Refusals by reason.
+    pub reasons: BTreeMap<u16, u64>,
 }
 
 impl Stats {
@@ -39,17 +40,17 @@ impl Stats {
         self.refused = tally.refused.get();
         self.failed = tally.failed.get();
         self.unknown = tally.unknown.get();
-        self.p50_ms = tally.latency_ms(0.5);
-        self.p99_ms = tally.latency_ms(0.99);
-        self.max_ms = tally.latency_max_ms();
-        self.reasons = tally.reasons();
+        let latencies = tally.latencies.borrow();
+        self.p50_ms = latencies.quantile_ms(0.5);
+        self.p99_ms = latencies.quantile_ms(0.99);
+        self.max_ms = latencies.max_ms();
+        self.reasons = tally.reasons.borrow().clone();
     }
 }
 
 /// Counters summed over all nodes.
 #[derive(Clone, Copy, Debug, Default)]
 struct Counters {
-    /// Commands applied. Every replica counts them.
     commands: f64,
     /// Log entries proposed by leaders.
     entries: f64,

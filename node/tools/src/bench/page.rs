@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use hdrhistogram::Histogram;
 use onsale_cluster::components::{Net, WallClock};
 use onsale_proto::channel::v1::WatchOrdersRequest;
 use onsale_units::lock;
@@ -17,13 +16,15 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Args, Workload};
+use super::setup::{leader_first, test_event};
+use super::{Args, Output, Workload};
 use crate::load::connect::{self, Bearer, MachineClock, Tcp};
 use crate::load::http::Connection;
 use crate::load::keys::IdGenerator;
+use crate::load::latencies::Latencies;
 use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
-use crate::local::api::{self, NewEvent};
-use crate::local::provider::{Provider, RunningProvider};
+use crate::local::api;
+use crate::local::provider::RunningProvider;
 use crate::local::{LocalCluster, process};
 
 const SECTIONS: u32 = 8;
@@ -77,18 +78,13 @@ struct Shop {
     provider: String,
     paid: AtomicU64,
     is_over: AtomicBool,
-    latency_us: Mutex<Histogram<u64>>,
+    latencies: Mutex<Latencies>,
 }
 
-pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
-    let provider = Provider::new()?;
-    provider.configure(&mut settings.base);
-    let executable = settings.executable.clone();
+pub async fn run(args: &Args) -> anyhow::Result<Output> {
     eprintln!("starting {} nodes and a payment provider, workload page", args.nodes);
-    let local = LocalCluster::start_async(settings).await?;
-    let provider = provider.start(&executable, &local, 0.0)?;
+    let fault_rate = 0.0;
+    let (local, provider) = LocalCluster::start_with_provider(args.settings()?, fault_rate).await?;
     let shop = Arc::new(open_shop(&local, &provider).await?);
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let mut buyers = JoinSet::new();
@@ -98,8 +94,8 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     }
     // Warm up, then measure. `usage` returns the CPU times of the nodes, the provider and this process, in that order.
     sleep(args.warmup()).await;
-    lock(&shop.latency_us).reset();
-    let usage = || anyhow::Ok([nodes_cpu(&local), provider.cpu()?, process::own_cpu()?]);
+    *lock(&shop.latencies) = Latencies::default();
+    let usage = || anyhow::Ok([local.cpu(), provider.cpu()?, process::own_cpu()?]);
     let (before, start, paid) = (usage()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
     let nearly_sold_out = async {
         while shop.paid.load(Ordering::Relaxed) + u64::from(args.concurrency()) < TAKEN_MAX {
@@ -126,25 +122,23 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
         buyers.join_all().await;
         cancel(&local, &provider, shop.event).await?;
     }
-    let per_order = |process: usize| {
-        let cpu = after[process].saturating_sub(before[process]);
-        cpu.as_secs_f64() * 1e6 / orders.max(1) as f64
-    };
-    let latency_us = lock(&shop.latency_us);
-    let ms = |quantile| latency_us.value_at_quantile(quantile) as f64 / 1000.0;
-    Ok(PageReport {
-        workload: Workload::Page.name(),
+    let [server_cpu_us_per_order, provider_cpu_us_per_order, client_cpu_us_per_order] =
+        std::array::from_fn(|at| after[at].saturating_sub(before[at]).as_secs_f64() * 1e6 / orders.max(1) as f64);
+    let latencies = lock(&shop.latencies);
+    let report = PageReport {
+        workload: "page",
         nodes: args.nodes,
         concurrency: args.concurrency(),
         orders,
         orders_per_s: orders as f64 / seconds,
-        p50_ms: ms(0.5),
-        p99_ms: ms(0.99),
-        server_cpu_us_per_order: per_order(0),
-        provider_cpu_us_per_order: per_order(1),
-        client_cpu_us_per_order: per_order(2),
-        cores: std::thread::available_parallelism().map_or(0, usize::from),
-    })
+        p50_ms: latencies.quantile_ms(0.5),
+        p99_ms: latencies.quantile_ms(0.99),
+        server_cpu_us_per_order,
+        provider_cpu_us_per_order,
+        client_cpu_us_per_order,
+        cores: super::cores(),
+    };
+    Output::new(report.text(), &report)
 }
 
 /// Cancels the event, and waits until the provider has refunded every order.
@@ -165,32 +159,18 @@ async fn cancel(local: &LocalCluster, provider: &RunningProvider, event: u64) ->
     Ok(())
 }
 
-fn nodes_cpu(local: &LocalCluster) -> Duration {
-    local.usage().iter().map(|usage| usage.cpu).sum()
-}
-
 /// Puts a new event on sale, and connects to its leader.
 async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::Result<Shop> {
     let api = local.api();
     let (key, event) = api::run_blocking(move || {
         let key = api.create_partner("bench")?.key;
-        let event = api.create_event(&NewEvent {
-            name: "Page",
-            venue: "Benchmark",
-            test_mode: true,
-            hold_ttl_s: 1800,
-            plan: &venue::plan("Benchmark page", SECTIONS, SEATS),
-            dedupe: false,
-        })?;
-        let prices = Workload::Page.prices().unwrap_or_default();
-        api.set_prices(event.event_id, &prices)?;
+        let event = api.create_event(&test_event("Page", &venue::plan("Benchmark page", SECTIONS, SEATS)))?;
+        api.set_prices(event.event_id, Workload::Page.prices().unwrap_or_default())?;
         api.command(event.event_id, "open")?;
         Ok((key, api.event(event.event_id)?))
     })
     .await?;
-    let leader = event.leader.and_then(|id| local.index_of(id));
-    let mut nodes = local.partner_addresses();
-    nodes.swap(0, leader.context("the event has no leader")?);
+    let nodes = leader_first(local, &event)?;
     let net: Arc<dyn Net> = Arc::new(Tcp);
     let key = Bearer::new(&key).context("the node returned a malformed API key")?;
     let waiting = Waiting::default();
@@ -218,7 +198,7 @@ async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::
         provider: provider.address().to_owned(),
         paid: AtomicU64::new(0),
         is_over: AtomicBool::new(false),
-        latency_us: Mutex::new(Histogram::new_with_bounds(1, 60_000_000, 3)?),
+        latencies: Mutex::default(),
     })
 }
 
@@ -230,26 +210,21 @@ async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
         keys.tick(start);
         timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut keys)).await.context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
-        let took_us = start.elapsed().as_micros() as u64;
-        lock(&shop.latency_us).saturating_record(took_us.max(1));
+        let took = start.elapsed();
+        lock(&shop.latencies).record(took);
     }
     Ok(())
 }
 
 async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut IdGenerator) -> anyhow::Result<()> {
     let (hold, key, order) = (keys.next_id(), keys.next_id(), keys.next_id());
-    let call = Call::PlaceHold { pass: String::new(), hold, buyer: hold, ttl_s: 0, lines: vec![Line::best(1)] };
-    match shop.holds.call(shop.event, hold, call, TIMEOUT).await? {
-        Answer::Done { .. } => {}
-        Answer::Rejected { why: reason, .. } => {
-            bail!("a hold was rejected, possibly because the event is sold out: {reason:?}")
-        }
+    let call = Call::hold_for_new_buyer(hold, Line::best(1));
+    if let Answer::Rejected { why: reason, .. } = shop.holds.call(shop.event, hold, call, TIMEOUT).await? {
+        bail!("a hold was rejected, possibly because the event is sold out: {reason:?}");
     }
     let (paid_tx, paid_rx) = oneshot::channel();
-    let id = Bytes::copy_from_slice(&order);
-    lock(&shop.waiting).insert(id, paid_tx);
-    let payment = shop.payments.begin(shop.event, &key, &hold, &order);
-    let page = payment.await?.url;
+    lock(&shop.waiting).insert(Bytes::copy_from_slice(&order), paid_tx);
+    let page = shop.payments.begin(shop.event, &key, &hold, &order).await?.url;
     let (_, path) = page.split_at(page.find("/pay").context("the payment page URL has no path")?);
     let host = &shop.provider;
     let request = format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");

@@ -1,8 +1,5 @@
 //! The `queue` workload: fills a waiting room, shuffles it, then looks up and watches queue positions. It sells
-//! nothing, so it has its own report.
-//!
-//! Visitors who join before the opening wait in the *lobby*, and get their positions from a shuffle (the *draw*). The
-//! API calls a position a `place`.
+//! nothing, so it has its own report. The API calls a position a `place`, and the shuffle the *draw*.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -24,17 +21,20 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 
-use super::Args;
+use super::setup::{leader_first, test_event};
+use super::{Args, Output};
 use crate::load::call::Id;
 use crate::load::connect::{self, Bearer, Tcp};
 use crate::load::packed::{Answers, CallHeader, Outcome, Writer};
 use crate::load::session::Stream;
 use crate::load::venue;
 use crate::local::LocalCluster;
-use crate::local::api::{self, NewEvent, time_in};
+use crate::local::api::{self, time_in};
 
 /// The number of joins in flight on each connection.
 const OUTSTANDING: usize = 8192;
+const JOINS_PER_MESSAGE: usize = 1000;
+const PRIORITY_CLASS: u8 = 0;
 const VISITORS_PER_LOOKUP: u32 = 1000;
 const LOOKUPS_IN_FLIGHT: usize = 8;
 /// Stays below a node's limit on streams per connection.
@@ -93,9 +93,8 @@ pub struct Room {
     addresses: Vec<String>,
 }
 
-pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
+pub async fn run(args: &Args) -> anyhow::Result<Output> {
     let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
     // Keep the log cache small, so that it does not count as the waiting room's memory.
     settings.base.log.cache_mib = 8;
     eprintln!("starting {} nodes, workload queue", args.nodes);
@@ -120,7 +119,7 @@ pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
     let watchers = streams.len() as u32;
     drop(streams);
     let mib = |bytes: &u64| *bytes as f64 / f64::from(1 << 20);
-    Ok(QueueReport {
+    let report = QueueReport {
         workload: "queue",
         nodes: args.nodes,
         visitors: room.visitors,
@@ -132,8 +131,9 @@ pub async fn run(args: &Args) -> anyhow::Result<QueueReport> {
         bytes_per_watcher: after[0].saturating_sub(before[0]) as f64 / f64::from(watchers.max(1)),
         joins_s,
         server_mib_by_node: after.iter().map(mib).collect(),
-        cores: std::thread::available_parallelism().map_or(0, usize::from),
-    })
+        cores: super::cores(),
+    };
+    Output::new(report.text(), &report)
 }
 
 /// Creates an event with a paused waiting room, whose lobby is open.
@@ -141,14 +141,7 @@ pub async fn open(local: &LocalCluster, visitors: u64) -> anyhow::Result<Room> {
     let api = local.api();
     let (key, event) = api::run_blocking(move || {
         let key = api.create_partner("bench")?.key;
-        let event = api.create_event(&NewEvent {
-            name: "Queue",
-            venue: "Benchmark",
-            test_mode: true,
-            hold_ttl_s: 1800,
-            plan: &venue::plan("Benchmark queue", 1, 20_000),
-            dedupe: false,
-        })?;
+        let event = api.create_event(&test_event("Queue", &venue::plan("Benchmark queue", 1, 20_000)))?;
         let queue = EnableQueue {
             lobby_at: time_in(Duration::ZERO),
             opens_at: time_in(LOBBY_DURATION),
@@ -168,15 +161,12 @@ pub async fn open(local: &LocalCluster, visitors: u64) -> anyhow::Result<Room> {
         Ok((key, api.event(event.event_id)?))
     })
     .await?;
-    let leader = event.leader.and_then(|id| local.index_of(id));
-    let mut addresses = local.partner_addresses();
-    addresses.swap(0, leader.context("the event has no leader")?);
     Ok(Room {
         net: Arc::new(Tcp),
         key: Bearer::new(&key).context("the node returned a malformed API key")?,
         event: event.event_id,
         visitors,
-        addresses,
+        addresses: leader_first(local, &event)?,
     })
 }
 
@@ -188,8 +178,7 @@ fn visitor(number: u64) -> Id {
 
 async fn resident_bytes(local: &LocalCluster) -> Vec<u64> {
     tokio::time::sleep(SETTLE_TIME).await;
-    let usage = local.usage();
-    usage.iter().map(|node| node.resident_bytes).collect()
+    local.usage().iter().map(|node| node.resident_bytes).collect()
 }
 
 async fn join_all(room: &Room, sessions: usize) -> anyhow::Result<()> {
@@ -217,9 +206,9 @@ async fn join(room: &Room, visitors: std::ops::Range<u64>) -> anyhow::Result<()>
                 break;
             };
             let head = CallHeader { call_id: (number - first) as u32, event: room.event, key: [0; 16] };
-            writer.join(head, &visitor(number), 0);
+            writer.join(head, &visitor(number), PRIORITY_CLASS);
             outstanding += 1;
-            if writer.count() == 1000 {
+            if writer.count() == JOINS_PER_MESSAGE {
                 stream.send(writer.take()).await?;
             }
         }

@@ -11,7 +11,7 @@ use super::{Args, Workload};
 /// The results of one run. The field names are the JSON keys.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    pub workload: &'static str,
+    pub workload: Workload,
     pub mode: &'static str,
     /// The number of calls per message, in stream mode.
     pub pack: u32,
@@ -72,7 +72,7 @@ impl Report {
         let bytes_per_op = |bytes: f64| round(bytes / stats.ops.max(1) as f64, 0);
         let ops_per_s = round(stats.ops as f64 / seconds.max(1e-9), 1);
         Report {
-            workload: args.workload.name(),
+            workload: args.workload,
             mode: args.mode.name(),
             pack: args.pack,
             concurrency: args.concurrency(),
@@ -104,7 +104,7 @@ impl Report {
             failed: stats.failed,
             unknown: stats.unknown,
             refusals: stats.reasons.iter().map(|(reason, count)| (reason_name(*reason), *count)).collect(),
-            cores: std::thread::available_parallelism().map_or(0, usize::from),
+            cores: super::cores(),
             runs_ops_per_s: vec![ops_per_s],
             overload: None,
         }
@@ -131,7 +131,7 @@ impl Report {
     }
 
     pub fn text(&self) -> String {
-        let operation = if self.workload == Workload::Soldout.name() { "a rejected hold" } else { "hold and confirm" };
+        let operation = if self.workload == Workload::Soldout { "a rejected hold" } else { "hold and confirm" };
         let pack = match self.mode {
             "stream" => format!(", {} per message", self.pack),
             _ => String::new(),
@@ -152,7 +152,7 @@ impl Report {
             self.fsyncs,
             self.seconds,
         );
-        if self.refused > 0 && self.workload != Workload::Soldout.name() {
+        if self.refused > 0 && self.workload != Workload::Soldout {
             let _ = writeln!(text, "  REJECTED {}: {:?}", self.refused, self.refusals);
         }
         if self.failed + self.unknown > 0 {

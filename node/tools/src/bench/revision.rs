@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_client::{Client, Confirm, Hold};
+use onsale_client::{Client, Hold};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use super::Args;
+use super::setup::live_event;
+use super::{Args, Output};
 use crate::load::venue;
 use crate::local::LocalCluster;
 use crate::local::api::{self, NewEvent};
@@ -21,24 +22,16 @@ const SECTION_SEATS: u32 = 1_000;
 const ROW_SEATS: u32 = 50;
 const BUYER_PAUSE: Duration = Duration::from_millis(5);
 
-pub async fn run(args: &Args, seats: u32) -> anyhow::Result<(String, String)> {
+pub async fn run(args: &Args, seats: u32) -> anyhow::Result<Output> {
     let sections = seats / SECTION_SEATS;
     let seats = sections * SECTION_SEATS;
     let plan = move |rows: u32| venue::plan("Stadium", sections, SECTION_SEATS + rows * ROW_SEATS);
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
-    let local = LocalCluster::start_async(settings).await?;
+    let local = LocalCluster::start_async(args.settings()?).await?;
     let api = local.api();
     let (key, event) = api::run_blocking(move || {
         let key = api.create_partner("bench")?.key;
-        let event = NewEvent {
-            name: "Final",
-            venue: "Stadium",
-            test_mode: true,
-            hold_ttl_s: 600,
-            plan: &plan(0),
-            dedupe: false,
-        };
+        let first_plan = plan(0);
+        let event = NewEvent { test_mode: true, ..live_event("Final", &first_plan) };
         Ok((key, api.open_event(&event)?.event_id))
     })
     .await?;
@@ -73,12 +66,10 @@ pub async fn run(args: &Args, seats: u32) -> anyhow::Result<(String, String)> {
          {count} orders meanwhile: p50 {p50_ms:.1} ms\n  longest pause: {pause_ms:.0} ms\n"
     );
     let json = json!({ "workload": "revise", "seats": seats, "revision_ms": revision_ms, "p50_ms": p50_ms, "pause_ms": pause_ms });
-    Ok((text, serde_json::to_string_pretty(&json)?))
+    Output::new(text, &json)
 }
 
 async fn order(client: &Client, event: u64, seats: u32) -> anyhow::Result<()> {
     let buyer = client.new_key().await?;
-    let held = client.hold(Hold::best(event, seats).buyer(buyer)).await?;
-    client.confirm(Confirm::new(&held, "bench")).await?;
-    Ok(())
+    Ok(super::client::hold_and_confirm(client, Hold::best(event, seats).buyer(buyer).into()).await?)
 }

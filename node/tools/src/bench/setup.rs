@@ -1,5 +1,6 @@
 //! Prepares a benchmark: creates a partner and the events, finds their leaders and plans the connections.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -37,27 +38,24 @@ pub struct Connection {
 pub(crate) async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixture> {
     let api = local.api();
     let workload = args.workload;
-    let (key, events) = {
-        let api = api.clone();
-        api::run_blocking(move || {
-            let key = api.create_partner("bench")?.key;
-            Ok((key, open_events(&api, workload)?))
-        })
-        .await?
+    let (key, events, leaders) = api::run_blocking(move || {
+        let key = api.create_partner("bench")?.key;
+        Ok((key, open_events(&api, workload)?, leaders(&api)?))
+    })
+    .await?;
+    let leader_of = |event: &api::Event| -> anyhow::Result<usize> {
+        let leader = leaders.get(&event.group).context("an event's group is not listed")?;
+        local.index_of(*leader).context("the leader is not a known node")
     };
-    let ids: Vec<u64> = events.iter().map(|(id, _)| *id).collect();
-    let leaders = events.iter().map(|(_, leader)| local.index_of(*leader));
-    let leaders: Option<Vec<usize>> = leaders.collect();
-    let leaders = leaders.context("the leader is not a known node")?;
     let mut fixture = Fixture {
         net: local.net()?,
         wall: Arc::new(MachineClock),
         key: Bearer::new(&key).context("the node returned a malformed API key")?,
-        api,
-        events: ids,
+        api: local.api(),
+        events: events.iter().map(|event| event.event_id).collect(),
         connections: Vec::new(),
         addresses: local.partner_addresses(),
-        leaders,
+        leaders: events.iter().map(leader_of).collect::<anyhow::Result<_>>()?,
     };
     fixture.plan_connections(args);
     Ok(fixture)
@@ -75,41 +73,42 @@ impl Fixture {
     }
 }
 
-/// Opens the workload's events, and returns each one's ID and leader.
-fn open_events(api: &Api, workload: Workload) -> anyhow::Result<Vec<(u64, u64)>> {
+/// Describes a test event. No hold in it expires during a measurement.
+pub fn test_event<'a>(name: &'a str, plan: &'a [u8]) -> NewEvent<'a> {
+    NewEvent { name, venue: "Benchmark", test_mode: true, hold_ttl_s: 1800, plan, dedupe: false }
+}
+
+pub fn live_event<'a>(name: &'a str, plan: &'a [u8]) -> NewEvent<'a> {
+    NewEvent { name, venue: "Stadium", test_mode: false, hold_ttl_s: 600, plan, dedupe: false }
+}
+
+/// Returns the nodes' partner addresses, starting with that of the event's leader.
+pub fn leader_first(local: &LocalCluster, event: &api::Event) -> anyhow::Result<Vec<String>> {
+    let leader = event.leader.and_then(|id| local.index_of(id));
+    let mut addresses = local.partner_addresses();
+    addresses.swap(0, leader.context("the event has no leader")?);
+    Ok(addresses)
+}
+
+fn open_events(api: &Api, workload: Workload) -> anyhow::Result<Vec<api::Event>> {
     let plan = workload.plan();
     let mut events = Vec::with_capacity(workload.events());
     for number in 0..workload.events() {
-        let event = api.open_event(&NewEvent {
-            name: &format!("{} {number}", workload.name()),
-            venue: "Benchmark",
-            test_mode: true,
-            // No hold may expire during the measurement.
-            hold_ttl_s: 1800,
-            plan: &plan,
-            dedupe: false,
-        })?;
+        let event = api.open_event(&test_event(&format!("{workload} {number}"), &plan))?;
         if let Some(prices) = workload.prices() {
-            api.set_prices(event.event_id, &prices)?;
+            api.set_prices(event.event_id, prices)?;
         }
-        events.push((event.event_id, event.group));
+        events.push(event);
     }
-    let leaders = leaders(api)?;
-    events
-        .into_iter()
-        .map(|(id, group)| {
-            let leader = leaders.iter().find(|(other, _)| *other == group);
-            Ok((id, leader.context("an event's group is not listed")?.1))
-        })
-        .collect()
+    Ok(events)
 }
 
-/// Waits until leadership is stable, and returns each group's ID and leader.
-fn leaders(api: &Api) -> anyhow::Result<Vec<(u32, u64)>> {
+/// Waits until leadership is stable, and returns the leader of each group.
+fn leaders(api: &Api) -> anyhow::Result<BTreeMap<u32, u64>> {
     let deadline = Instant::now() + Duration::from_secs(20);
-    let mut previous = Vec::new();
+    let mut previous = BTreeMap::new();
     loop {
-        let current: Vec<(u32, u64)> =
+        let current: BTreeMap<u32, u64> =
             api.groups()?.iter().filter_map(|group| Some((group.group_id, group.leader?))).collect();
         if !current.is_empty() && current == previous {
             return Ok(current);

@@ -16,9 +16,10 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use self::servers::Server;
-use super::Args;
+use super::setup::test_event;
+use super::{Args, Output};
 use crate::load::http::{self, Connection};
-use crate::local::api::{self, NewEvent, time_in};
+use crate::local::api::{self, time_in};
 use crate::local::{LocalCluster, metrics};
 
 const PRICES: &str = include_str!("../../assets/config/prices/theatre.toml");
@@ -30,23 +31,14 @@ const MANY: usize = 100_000;
 /// The shop and nginx are measured alternately, and each one's median is reported.
 const ROUNDS: usize = 3;
 
-/// Returns the results as text and as JSON.
-pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
+pub async fn run(args: &Args) -> anyhow::Result<Output> {
+    let settings = args.settings()?;
     let executable = settings.executable.clone();
     eprintln!("starting {} nodes, workload shop", args.nodes);
     let local = LocalCluster::start_async(settings).await?;
     let operator = local.api();
     let (key, event) = api::run_blocking(move || {
-        let event = operator.open_event(&NewEvent {
-            name: "First night",
-            venue: "Benchmark",
-            test_mode: true,
-            hold_ttl_s: 1800,
-            plan: onsale_plan::THEATRE,
-            dedupe: false,
-        })?;
+        let event = operator.open_event(&test_event("First night", onsale_plan::THEATRE))?;
         operator.set_prices(event.event_id, PRICES)?;
         Ok((operator.create_partner("bench shop")?.key, event.event_id))
     })
@@ -54,7 +46,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
     let room = super::queue::open(&local, args.visitors).await?.event;
     let (shop, metrics_address) = Server::shop(&executable, &local, &key).await?;
     let mut stats = json!({
-        "workload": "shop", "nodes": args.nodes, "visitors": args.visitors, "concurrency": args.concurrency(), "cores": servers::cores(),
+        "workload": "shop", "nodes": args.nodes, "visitors": args.visitors, "concurrency": args.concurrency(), "cores": super::cores(),
     });
 
     let (pages, joins_per_s) = fill_queue(&local, &shop, room, args.visitors as usize).await?;
@@ -89,7 +81,7 @@ pub async fn run(args: &Args) -> anyhow::Result<(String, String)> {
     let peak_mb = shop.peak_bytes()?.div_ceil(1_000_000);
     writeln!(text, "  the instance used at most {peak_mb} MB")?;
     stats["shop_mb"] = json!(peak_mb);
-    Ok((text, serde_json::to_string_pretty(&stats)?))
+    Output::new(text, &stats)
 }
 
 /// Adds half of the visitors before the draw and half after it. Returns the latter's queue pages, and the join rate.
@@ -174,8 +166,8 @@ async fn compare(args: &Args, shop: &Server, name: &str, path: &str, stats: &mut
     }
     let (mut text, mut rates) = (format!("  {path}\n"), Vec::new());
     for (server, _, mut results) in runs {
-        results.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let (per_s, cpu_us) = results[ROUNDS / 2];
+        results.sort_by(|a, b| a.per_s.total_cmp(&b.per_s));
+        let Rate { per_s, cpu_us } = results[ROUNDS / 2];
         writeln!(text, "    {server}: {per_s:.0} requests/s, {cpu_us:.1} µs of CPU time each")?;
         stats[format!("{name}_{server}_per_s")] = json!(per_s);
         stats[format!("{name}_{server}_cpu_us")] = json!(cpu_us);
@@ -190,8 +182,14 @@ async fn compare(args: &Args, shop: &Server, name: &str, path: &str, stats: &mut
     Ok(text)
 }
 
-/// Returns the requests per second, and the server's CPU time per request in microseconds.
-async fn rate(args: &Args, server: &Server, request: &str, duration: Duration) -> anyhow::Result<(f64, f64)> {
+#[derive(Clone, Copy)]
+struct Rate {
+    per_s: f64,
+    /// The server's CPU time for each request.
+    cpu_us: f64,
+}
+
+async fn rate(args: &Args, server: &Server, request: &str, duration: Duration) -> anyhow::Result<Rate> {
     let (before, start) = (server.cpu()?, Instant::now());
     let counts = try_join_all((0..args.concurrency()).map(|_| async move {
         let mut connection = Connection::open(&server.address).await?;
@@ -204,7 +202,7 @@ async fn rate(args: &Args, server: &Server, request: &str, duration: Duration) -
     }));
     let count = counts.await?.iter().sum::<u64>() as f64;
     let cpu = server.cpu()?.saturating_sub(before);
-    Ok((count / start.elapsed().as_secs_f64(), cpu.as_secs_f64() * 1e6 / count))
+    Ok(Rate { per_s: count / start.elapsed().as_secs_f64(), cpu_us: cpu.as_secs_f64() * 1e6 / count })
 }
 
 /// Returns the compressed size of a page and its stylesheets.

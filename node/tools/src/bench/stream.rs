@@ -16,7 +16,7 @@ use tonic::transport::Channel;
 use super::Workload;
 use super::loadgen::{Operation, TaskState};
 use super::workload::SeatRequest;
-use crate::load::call::{Id, Line};
+use crate::load::call::Id;
 use crate::load::connect::Bearer;
 use crate::load::packed::{Answers, CallHeader, Outcome, Packed, Writer};
 use crate::load::session::Stream;
@@ -226,21 +226,5 @@ impl Connection {
         let global_slot = self.task.slots.start + usize::from(index);
         self.task.shared.in_flight.end(global_slot);
         self.idle.push(index);
-    }
-}
-
-/// Converts a seat request to a hold line for a unary call.
-pub fn line(seats: SeatRequest) -> Line {
-    match seats {
-        SeatRequest::Best => Line::best(1),
-        SeatRequest::Four { section } => Line::Best {
-            quantity: 4,
-            category: None,
-            or_cheaper: false,
-            accessible: false,
-            split: false,
-            sections: vec![section],
-        },
-        SeatRequest::Seat { section, seat } => Line::Seats(vec![(section, seat)]),
     }
 }

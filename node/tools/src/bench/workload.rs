@@ -1,6 +1,13 @@
 //! Defines the benchmark's workloads: their venues, prices and holds.
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+use std::fmt;
+
+use clap::ValueEnum;
+
+use crate::load::{Line, venue};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Workload {
     /// Specific seats, spread over 100 sections of 1,000.
     Uniform,
@@ -38,6 +45,16 @@ pub enum SeatRequest {
     },
 }
 
+impl SeatRequest {
+    pub fn line(self) -> Line {
+        match self {
+            SeatRequest::Best => Line::best(1),
+            SeatRequest::Four { section } => Line::best_among(vec![section], 4),
+            SeatRequest::Seat { section, seat } => Line::Seats(vec![(section, seat)]),
+        }
+    }
+}
+
 /// One category, two ticket types, a fee and three discount rules, two of which apply to a single ticket.
 const PRICES: &str = r#"
 currency = "EUR"
@@ -67,22 +84,13 @@ kind = "percent"
 off = 10
 "#;
 
-impl Workload {
-    pub fn name(self) -> &'static str {
-        match self {
-            Workload::Uniform => "uniform",
-            Workload::Hot => "hot",
-            Workload::Checkout => "checkout",
-            Workload::Page => "page",
-            Workload::Gate => "gate",
-            Workload::Group4 => "group4",
-            Workload::Soldout => "soldout",
-            Workload::Many => "many",
-            Workload::Queue => "queue",
-            Workload::Shop => "shop",
-        }
+impl fmt::Display for Workload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.to_possible_value().ok_or(fmt::Error)?.get_name())
     }
+}
 
+impl Workload {
     pub fn events(self) -> usize {
         match self {
             Workload::Many => 1000,
@@ -117,7 +125,7 @@ impl Workload {
     }
 
     /// Returns the seats for an event's `count`-th operation. `Uniform` takes them in the order of `shuffled`.
-    pub fn ask(self, count: u64, shuffled: &[u32]) -> SeatRequest {
+    pub fn seats(self, count: u64, shuffled: &[u32]) -> SeatRequest {
         match self {
             Workload::Group4 => SeatRequest::Four { section: (count % 5) as u16 },
             Workload::Uniform => {
@@ -128,22 +136,19 @@ impl Workload {
         }
     }
 
-    /// Returns the seat numbers to shuffle. Only `Uniform` has any.
-    pub fn places(self) -> Vec<u32> {
+    pub fn seats_to_shuffle(self) -> Vec<u32> {
         match self {
             Workload::Uniform => (0..100_000).collect(),
             _ => Vec::new(),
         }
     }
 
-    /// Returns the price list, if the workload has one.
-    pub fn prices(self) -> Option<String> {
-        matches!(self, Workload::Checkout | Workload::Page).then(|| PRICES.to_owned())
+    pub fn prices(self) -> Option<&'static str> {
+        matches!(self, Workload::Checkout | Workload::Page).then_some(PRICES)
     }
 
-    /// Returns the venue's seating plan.
     pub fn plan(self) -> Vec<u8> {
         let (sections, seats) = self.sections();
-        crate::load::venue::plan(&format!("Benchmark {}", self.name()), sections, seats)
+        venue::plan(&format!("Benchmark {self}"), sections, seats)
     }
 }

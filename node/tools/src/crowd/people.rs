@@ -25,6 +25,10 @@ const FAN_DELAY_MIN_MS: u64 = 20_000;
 const FAN_DELAY_EXTRA_MS: f64 = 60_000.0;
 const RESELLER_DELAY_MS: Range<u64> = 5_000..20_000;
 const BOT_DELAY_MS: Range<u64> = 50..500;
+// These bits keep further addresses and browsers distinct from the usual ones, which equal the visitor's key.
+const CARRIER_ADDRESS: u128 = 1 << 64;
+const SCRIPT_ADDRESS: u128 = 2 << 64;
+const SECOND_BROWSER: u128 = 3 << 64;
 const SHOPS: [PartnerId; 2] = [PartnerId(1), PartnerId(2)];
 
 /// The event and the numbers of its visitors.
@@ -71,7 +75,7 @@ pub enum Kind {
 #[derive(Clone, Copy, Debug)]
 pub struct Entrant {
     pub kind: Kind,
-    pub inbox: u128,
+    pub email: u128,
     pub browser: u128,
     pub shop: PartnerId,
     /// The time since the lobby opened.
@@ -133,7 +137,7 @@ impl CrowdBuilder {
         self.keys += 1;
         Entrant {
             kind,
-            inbox: self.keys,
+            email: self.keys,
             browser: self.keys,
             shop: self.shops[self.rng.random_range(0..SHOPS.len())],
             arrival_ms: self.rng.random_range(0..LOBBY_MS),
@@ -154,8 +158,7 @@ impl CrowdBuilder {
                 fan.arrival_ms = LOBBY_MS - 1 - fan.arrival_ms % LAST_MINUTES_MS;
             }
             if number % 4 == 0 {
-                // The high bits keep shared addresses distinct from individual ones, which equal the visitor's key.
-                fan.address = 1 << 64 | u128::from(number / 4 / FANS_PER_ADDRESS);
+                fan.address = CARRIER_ADDRESS | u128::from(number / 4 / FANS_PER_ADDRESS);
             }
             fan.tickets = PARTIES[self.rng.random_range(0..PARTIES.len())].min(self.limit);
             fan.is_regular = self.chance_percent(crowd.regulars_percent);
@@ -173,7 +176,7 @@ impl CrowdBuilder {
         for number in 0..crowd.scripted {
             let mut bot = self.entrant(Kind::Script);
             bot.arrival_ms %= 60_000;
-            bot.address = 2 << 64 | u128::from(number / KEYS_PER_SCRIPT_ADDRESS);
+            bot.address = SCRIPT_ADDRESS | u128::from(number / KEYS_PER_SCRIPT_ADDRESS);
             (bot.has_account, bot.solves_captcha) = (has_account, false);
             self.entrants.push(bot);
         }
@@ -216,7 +219,7 @@ impl CrowdBuilder {
 
     /// Adds a tout who tries again in a second browser, and at the second shop if there is one.
     fn add_twice(&mut self, entrant: Entrant) {
-        let again = Entrant { shop: self.shops[1], browser: 3 << 64 | entrant.browser, ..entrant };
+        let again = Entrant { shop: self.shops[1], browser: SECOND_BROWSER | entrant.browser, ..entrant };
         self.entrants.extend([Entrant { shop: self.shops[0], ..entrant }, again]);
     }
 }

@@ -37,8 +37,8 @@ pub struct Row {
     pub at_once: Tally,
     /// The results if bots delay using their passes.
     pub lying_low: Tally,
-    /// The results if every fake visitor has an inbox.
-    pub with_inboxes: Tally,
+    /// The results if every fake visitor has an email address.
+    pub with_emails: Tally,
 }
 
 impl Tally {
@@ -79,7 +79,7 @@ fn cells(row: &Row) -> Vec<String> {
     shares.extend(TOUTS.map(|kind| tally.share(kind)));
     shares.extend([
         row.lying_low.touts_share(),
-        row.with_inboxes.touts_share(),
+        row.with_emails.touts_share(),
         success_rate(tally.regulars),
         success_rate(tally.newcomers),
         tally.fan_share(tally.excluded),

@@ -54,7 +54,7 @@ impl Entrance {
             return None;
         }
         let screening = Screening::of(self.prefers_sign_in, is_signed_in);
-        let visitor = VisitorId(if is_signed_in { entrant.inbox } else { entrant.browser });
+        let visitor = VisitorId(if is_signed_in { entrant.email } else { entrant.browser });
         self.joins += 1;
         let node = &self.nodes[self.joins % self.nodes.len()];
         let arrival = JoinAttempt {
@@ -65,9 +65,9 @@ impl Entrance {
             device: Some(entrant.browser),
             now: self.lobby_opened + Duration::from_millis(entrant.arrival_ms),
         };
-        // Score the join. Any verdict but `Welcome` is suspicious, and leads to a challenge.
+        // Score the join. Any verdict but `Allow` is suspicious, and leads to a challenge.
         let mut verdict = node.judge(&arrival);
-        if self.setting.needs_captcha || verdict != Verdict::Welcome {
+        if self.setting.needs_captcha || verdict != Verdict::Allow {
             let is_solved = if self.setting.needs_captcha { entrant.solves_captcha } else { entrant.solves_pow };
             if !is_solved {
                 return None;
@@ -77,7 +77,7 @@ impl Entrance {
             verdict = node.judge(&JoinAttempt { now, ..arrival });
         }
         let class = match verdict {
-            Verdict::Slow { .. } => SLOW_CLASS,
+            Verdict::Demote { .. } => SLOW_CLASS,
             _ if is_signed_in && entrant.is_regular => REGULAR,
             _ => screening.priority_class(),
         };

@@ -1,7 +1,5 @@
-//! The settings that the crowd simulation compares. Each builds its waiting room from the request that staff would send.
-//!
-//! A *lane* is a separate queue of the waiting room, which a visitor's *class* selects. A *pass* lets an admitted
-//! visitor buy.
+//! The settings that the crowd simulation compares. Each builds its waiting room from the request that staff would
+//! send. A visitor's *class* selects their lane.
 
 use onsale_api::call::NewRoom;
 use onsale_api::requests::EnableQueue;

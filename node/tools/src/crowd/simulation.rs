@@ -1,8 +1,6 @@
 //! Simulates one on-sale in virtual time, using the real sale, waiting room and admission controller.
 //!
-//! Visitors (`Entrant`s) are fans or touts (scalpers). They join a *lobby*, which is shuffled into queues (*lanes*) at
-//! the opening. The controller (`AdmissionPacer`) then admits, or *releases*, them. Each admitted visitor gets a *pass*, which
-//! allows buying for a limited time.
+//! Visitors (`Entrant`s) are fans or touts (scalpers). The waiting room calls admitting them *releasing*.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -46,8 +44,8 @@ pub enum Tactic {
     AtOnce,
     /// Bots pose as no-shows, so that more visitors are admitted, and buy once they can take all remaining tickets.
     LieLow,
-    /// Scripts and farms have an inbox for each fake visitor, and buy at once.
-    FakeInboxes,
+    /// Scripts and farms have an email address for each fake visitor, and buy at once.
+    FakeEmails,
 }
 
 /// Results, summed over several runs.
@@ -80,6 +78,14 @@ impl Tally {
     }
 }
 
+/// A purchase that the entrant with this index will make.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Purchase {
+    at_ms: u64,
+    index: usize,
+    admitted_ms: u64,
+}
+
 struct Simulation<'a> {
     sale: Sale,
     now_ms: u64,
@@ -94,8 +100,7 @@ struct Simulation<'a> {
     /// Whether the guests of a purchase are named, which keeps them from joining again.
     is_high_demand: bool,
     pass_ttl_ms: u32,
-    /// Scheduled purchases: the time of the purchase, the visitor's index, and the time of admission.
-    purchases: BinaryHeap<Reverse<(u64, usize, u64)>>,
+    purchases: BinaryHeap<Reverse<Purchase>>,
     tactic: Tactic,
     /// Bots that lie low: when each got its pass, and its index.
     lying_low: VecDeque<(u64, usize)>,
@@ -112,7 +117,7 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
     let sections = vec![SectionPlan::General { capacity: crowd.seats, category: 0 }];
     let sale = Sale::new(&Venue { sections }, SaleRules::default(), seed, Feature::HIGHEST_LEVEL)?;
     let room = setting.room(LOBBY_AT_MS, OPEN_AT_MS)?;
-    let entrants = crowd.generate(setting, room.pass_tickets.try_into()?, tactic == Tactic::FakeInboxes, seed);
+    let entrants = crowd.generate(setting, room.pass_tickets.try_into()?, tactic == Tactic::FakeEmails, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
         tally.fan_group(fan).total += 1;
     }
@@ -216,14 +221,16 @@ impl Simulation<'_> {
     fn admit(&mut self) -> anyhow::Result<()> {
         let mut pace = AdmissionPacer::new(self.room()?.plan().ceilings);
         while self.sold < self.seats && self.now_ms < OPEN_AT_MS + RUN_MAX_MS {
-            self.wake_bots(false);
+            // Bots buy just before their passes expire, or at once if they can take every remaining ticket.
+            let can_take_all = self.tickets_lying_low >= self.seats - self.sold;
+            self.wake_bots(if can_take_all { u64::MAX } else { self.now_ms + 1_000 });
             let used = self.buy_until(self.now_ms + TICK_MS);
             self.apply(OPERATOR, Command::ExpireHolds);
             let room = self.room()?;
             let counts = room.visitor_counts();
             if counts.waiting == 0 {
                 // A tout who has yet to buy will join again.
-                self.wake_bots(true);
+                self.wake_bots(u64::MAX);
                 if self.purchases.is_empty() {
                     break;
                 }
@@ -253,21 +260,19 @@ impl Simulation<'_> {
                 self.lanes = lanes;
             }
         }
-        self.wake_bots(true);
+        self.wake_bots(u64::MAX);
         self.buy_until(u64::MAX);
         Ok(())
     }
 
-    /// Schedules the purchases of bots that lie low: all of them if they can take every remaining ticket or the queue
-    /// has ended, and otherwise those whose passes are about to expire.
-    fn wake_bots(&mut self, is_last_chance: bool) {
-        let wakes_all = is_last_chance || self.tickets_lying_low >= self.seats - self.sold;
+    /// Schedules the purchases of the bots that lie low and whose passes expire by `until_ms`.
+    fn wake_bots(&mut self, until_ms: u64) {
         while let Some(&(admitted_ms, index)) = self.lying_low.front()
-            && (wakes_all || self.now_ms + 1_000 >= admitted_ms + u64::from(self.pass_ttl_ms))
+            && admitted_ms + u64::from(self.pass_ttl_ms) <= until_ms
         {
             self.lying_low.pop_front();
             self.tickets_lying_low -= u64::from(self.entrants[index].tickets);
-            self.purchases.push(Reverse((self.now_ms, index, admitted_ms)));
+            self.purchases.push(Reverse(Purchase { at_ms: self.now_ms, index, admitted_ms }));
         }
     }
 
@@ -298,15 +303,14 @@ impl Simulation<'_> {
             self.lying_low.push_back((self.now_ms, index));
             self.tickets_lying_low += u64::from(entrant.tickets);
         } else if let Some(delay_ms) = entrant.delay_ms {
-            let visit = (self.now_ms + delay_ms, index, self.now_ms);
-            self.purchases.push(Reverse(visit));
+            self.purchases.push(Reverse(Purchase { at_ms: self.now_ms + delay_ms, index, admitted_ms: self.now_ms }));
         }
     }
 
     /// Advances time and makes the purchases that are due. Returns the admission time of each successful buyer.
     fn buy_until(&mut self, until_ms: u64) -> Vec<u64> {
         let mut used = Vec::new();
-        while let Some(&Reverse((at_ms, index, admitted_ms))) = self.purchases.peek()
+        while let Some(&Reverse(Purchase { at_ms, index, admitted_ms })) = self.purchases.peek()
             && at_ms <= until_ms
         {
             self.purchases.pop();
@@ -363,9 +367,9 @@ impl Simulation<'_> {
             order: OrderId(id),
             payment: PaymentReference::new(b"paid").expect("a short reference"),
         };
-        let inbox = if entrant.kind == Kind::Fan { entrant.inbox } else { id };
-        let tags = Tags { mail: inbox, mailbox: inbox, ..Tags::default() };
-        let contact = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![1], fingerprint: inbox, tags });
+        let email = if entrant.kind == Kind::Fan { entrant.email } else { id };
+        let tags = Tags { mail: email, mailbox: email, ..Tags::default() };
+        let contact = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![1], fingerprint: email, tags });
         let checkout = Service::DescribeBuyer {
             order: OrderId(id),
             hold: Some(HoldId(id)),

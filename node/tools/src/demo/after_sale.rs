@@ -43,11 +43,10 @@ pub struct AfterSale {
 pub async fn run(cluster: &DemoCluster, orders: &[StoredOrder], has_special_kinds: bool) -> anyhow::Result<AfterSale> {
     let nodes = cluster.local.partner_addresses();
     let shops = cluster.partners.iter().map(|partner| {
-        let partner_id = partner.partner_id.into();
-        TicketClient::new(&nodes, &partner.key, cluster.event, partner_id)
+        let seed = partner.partner_id.into();
+        TicketClient::new(&nodes, &partner.key, cluster.event, seed)
     });
     let shops: Vec<TicketClient> = shops.collect::<Result<_, _>>()?;
-    // `codes` pairs each ticket's code with whether it is still valid.
     let (mut results, mut returned_seats, mut codes) = (AfterSale::default(), Vec::new(), Vec::new());
     for (index, order) in orders.iter().step_by(orders.len() / SAMPLE + 1).enumerate() {
         let (shop, tickets) = match shops[0].tickets(&order.order).await {
@@ -77,7 +76,7 @@ pub async fn run(cluster: &DemoCluster, orders: &[StoredOrder], has_special_kind
         }
         results.freed_places += if is_void { places } else { 0 };
         for (position, ticket) in tickets.into_iter().enumerate() {
-            codes.push((ticket.code, position > 0 || !is_void));
+            codes.push(TicketCode { code: ticket.code, is_valid: position > 0 || !is_void });
         }
     }
     super::scenario::settle(&cluster.local.api(), cluster.event).await?;
@@ -85,16 +84,21 @@ pub async fn run(cluster: &DemoCluster, orders: &[StoredOrder], has_special_kind
     Ok(results)
 }
 
+pub struct TicketCode {
+    pub code: String,
+    pub is_valid: bool,
+}
+
 /// Scans each code concurrently on two nodes. A valid code must be admitted exactly once, and a void one never.
 pub(crate) async fn scan_twice(
     local: &LocalCluster,
     event: u64,
-    codes: Vec<(String, bool)>,
+    codes: Vec<TicketCode>,
     results: &mut AfterSale,
 ) -> anyhow::Result<()> {
     let at_node = |node: &Node| Api::new(vec![node.http_address.clone()], local.operator_key());
     let gates: Vec<(&str, Api)> = ["north", "south"].into_iter().zip(local.nodes().iter().map(at_node)).collect();
-    for (code, is_valid) in codes {
+    for TicketCode { code, is_valid } in codes {
         let scans = gates.iter().map(|(gate, node)| {
             let (node, body) = (node.clone(), json!({ "gate": gate, "code": code }));
             api::run_blocking(move || node.post::<Verdict>(event, "gate/redeem", &body))
@@ -126,8 +130,7 @@ pub fn audit(
     now: &Replica,
     revenue: i64,
 ) -> anyhow::Result<i64> {
-    // `sold_in_planes` is the number of places that the seat bitmaps mark as sold.
-    let freed = before.sold_in_planes as i64 - now.sold_in_planes as i64;
+    let freed = before.marked_sold as i64 - now.marked_sold as i64;
     ensure!(
         freed == results.freed_places,
         "{freed} seats were released for {} refunded tickets",

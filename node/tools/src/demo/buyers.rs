@@ -1,8 +1,9 @@
 //! Simulates the buyers that the waiting room has admitted. Each looks at the seat map, places a hold through its
 //! partner's client, pauses, and then pays or leaves. Near the end, buyers take any single seats that are left over.
 //!
-//! A *party* is a group that wants to sit together. A *pass* is the waiting room's permission to hold tickets.
+//! A *party* is a group that wants to sit together.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -69,18 +70,15 @@ pub struct Buyer {
     pub pass: String,
     pub keys: IdGenerator,
     pub rng: StdRng,
-    /// Scales the buyer's pauses. At 1, a pause is about a second.
-    pub think_time: f64,
 }
 
 impl Buyer {
-    /// Simulates the buyer's visit.
     pub async fn run(mut self) {
         if self.rng.random_range(0..1000) < NO_SHOWS_PER_MILLE {
             self.sale.record.stats().no_shows += 1;
             return;
         }
-        self.think(0.0, 1.0).await;
+        self.think(0.0..1.0).await;
         self.wait_while_paused().await;
         if self.sale.is_down_to_leftovers() {
             for _ in 0..PASS_TICKETS {
@@ -94,9 +92,8 @@ impl Buyer {
         }
     }
 
-    async fn think(&mut self, min: f64, max: f64) {
-        let seconds = self.rng.random_range(min..max) * self.think_time;
-        sleep(Duration::from_secs_f64(seconds)).await;
+    async fn think(&mut self, seconds: Range<f64>) {
+        sleep(Duration::from_secs_f64(self.rng.random_range(seconds))).await;
     }
 
     async fn wait_while_paused(&self) {
@@ -118,7 +115,7 @@ impl Buyer {
         if best && self.sale.kinds.is_none() && party.size > 1 && !self.sale.layout.are_adjacent(&seats) {
             self.sale.record.stats().split_groups += 1;
         }
-        self.think(0.4, 1.4).await;
+        self.think(0.4..1.4).await;
         match party.end {
             End::Pays => {
                 self.pay(hold, seats, party.submits_twice).await;
@@ -182,22 +179,21 @@ impl Buyer {
     }
 
     fn line(&mut self, preference: Preference, size: u16, split: bool) -> Option<Line> {
-        let best = |category: Option<u16>, accessible: bool| Line::Best {
+        let best = |category: Option<u16>| Line::Best {
             quantity: size,
             category,
             or_cheaper: category.is_some(),
-            accessible,
+            accessible: preference == Preference::Accessible,
             split,
             sections: Vec::new(),
         };
         Some(match preference {
-            Preference::Best => best(None, false),
-            Preference::Category(category) => best(Some(category), false),
-            Preference::Accessible => best(None, true),
+            Preference::Best | Preference::Accessible => best(None),
+            Preference::Category(category) => best(Some(category)),
             Preference::Standing(section) => Line::General { section, quantity: size },
             Preference::Chosen => {
                 let view = Arc::clone(&self.sale.view.borrow());
-                self.sale.layout.pick(&view, size.into(), &mut self.rng).map_or_else(|| best(None, false), Line::Seats)
+                self.sale.layout.pick(&view, size.into(), &mut self.rng).map_or_else(|| best(None), Line::Seats)
             }
         })
     }
@@ -229,7 +225,8 @@ impl Buyer {
         };
         match self.hold(vec![line], None).await {
             Some(Ok((hold, seats))) => {
-                if self.pay(hold, seats, false).await {
+                let submits_twice = false;
+                if self.pay(hold, seats, submits_twice).await {
                     self.sale.record.stats().leftover_orders += 1;
                 }
                 true
@@ -237,7 +234,7 @@ impl Buyer {
             Some(Err(rejection)) if matches!(reason(rejection), Reason::PassSpent | Reason::PassExpired) => false,
             // Another buyer was faster. Wait for the seat map to be refreshed.
             _ => {
-                self.think(0.2, 1.5).await;
+                self.think(0.2..1.5).await;
                 true
             }
         }

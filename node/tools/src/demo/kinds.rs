@@ -32,8 +32,9 @@ pub struct TicketKinds {
     standing: Vec<(u16, u32)>,
     /// The railway line, if any. The plan has one section for each leg of each coach, with a coach's legs in order.
     route: Route,
-    /// The adult price and the fee, by section.
-    prices: Vec<(i64, i64)>,
+    /// The adult price of each section, and the fee for each ticket, in cents.
+    prices: Vec<i64>,
+    fee: i64,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -90,7 +91,7 @@ impl TicketKinds {
             let category = &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];
             let listed = list.get("prices")?.get(&category.name)?;
             let adult = listed.get("adult").unwrap_or(listed).as_integer()?;
-            Some((100 * adult, 100 * fee))
+            Some(100 * adult)
         };
 
         let add_ons = related("addition", "with");
@@ -108,6 +109,7 @@ impl TicketKinds {
             route: (files.policy.get("line").cloned().map(Value::try_into)).transpose()?.unwrap_or_default(),
             prices: (map.sections.iter().map(price).collect::<Option<_>>())
                 .context("a section has no price in whole euros")?,
+            fee: 100 * fee,
         })
     }
 
@@ -199,8 +201,8 @@ impl TicketKinds {
     /// Returns an order's expected price, or `None` if its places do not form complete tickets.
     pub fn price(&self, runs: &[Run]) -> Option<i64> {
         let price = |Tickets { head, fare }| {
-            let (listed, fee) = self.prices[usize::from(head.section)];
-            i64::from(head.count) * (listed * fare + fee)
+            let listed = self.prices[usize::from(head.section)];
+            i64::from(head.count) * (listed * fare + self.fee)
         };
         Some(self.tickets(runs)?.into_iter().map(price).sum())
     }

@@ -1,25 +1,27 @@
 //! The buyers' own record of the sale: confirmed orders, which the audit compares with the replicas, and latencies,
 //! pauses and errors. It is unrelated to an event's financial ledger.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-use hdrhistogram::Histogram;
 use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::audit::ConfirmedOrder;
+use crate::load::latencies::Latencies;
 
 /// The record that all buyers share. Its lock is held only briefly.
+#[derive(Default)]
 pub struct BuyerRecord(Mutex<Stats>);
 
+#[derive(Default)]
 pub struct Stats {
     pub orders: Vec<ConfirmedOrder>,
     pub seats_sold: u64,
     /// The sections whose places `seats_sold` leaves out.
-    pub uncounted: std::collections::BTreeSet<u16>,
+    pub uncounted: BTreeSet<u16>,
     pub parties: u64,
-    /// Holds that were placed.
     pub holds: u64,
     pub released: u64,
     /// Holds that were abandoned, or that expired during payment.
@@ -36,11 +38,10 @@ pub struct Stats {
     pub inconsistent_responses: u64,
     /// Calls that never got a response.
     pub given_up: u64,
-    /// The most recent error message.
     pub last_error: Option<String>,
     /// Refusals by reason.
-    pub refusals: std::collections::BTreeMap<u16, u64>,
-    hold_us: Histogram<u64>,
+    pub refusals: BTreeMap<u16, u64>,
+    pub hold_latencies: Latencies<120>,
     last_acknowledged: Option<Instant>,
     gap: Option<Gap>,
 }
@@ -51,33 +52,7 @@ struct Gap {
     longest: Duration,
 }
 
-const HOLD_US_MAX: u64 = 120_000_000;
-
 impl BuyerRecord {
-    pub fn new() -> anyhow::Result<BuyerRecord> {
-        Ok(BuyerRecord(Mutex::new(Stats {
-            orders: Vec::new(),
-            seats_sold: 0,
-            uncounted: std::collections::BTreeSet::new(),
-            parties: 0,
-            holds: 0,
-            released: 0,
-            expired: 0,
-            split_groups: 0,
-            found_no_seats: 0,
-            no_shows: 0,
-            leftover_orders: 0,
-            duplicates: 0,
-            inconsistent_responses: 0,
-            given_up: 0,
-            last_error: None,
-            refusals: std::collections::BTreeMap::new(),
-            hold_us: Histogram::new_with_bounds(1, HOLD_US_MAX, 3)?,
-            last_acknowledged: None,
-            gap: None,
-        })))
-    }
-
     /// Locks the statistics. Poisoning is ignored, because they are plain counters.
     pub fn stats(&self) -> MutexGuard<'_, Stats> {
         lock(&self.0)
@@ -88,8 +63,7 @@ impl Stats {
     /// Records a hold. `latency` is measured from the buyer's first attempt.
     pub(crate) fn record_hold(&mut self, latency: Duration, now: Instant) {
         self.holds += 1;
-        let micros = latency.as_micros() as u64;
-        self.hold_us.saturating_record(micros.max(1));
+        self.hold_latencies.record(latency);
         self.acknowledged(now);
     }
 
@@ -126,14 +100,6 @@ impl Stats {
     pub fn longest_pause(&self) -> Option<Duration> {
         self.gap.as_ref().map(|gap| gap.longest)
     }
-
-    pub fn hold_ms(&self, quantile: f64) -> f64 {
-        self.hold_us.value_at_quantile(quantile) as f64 / 1000.0
-    }
-
-    pub fn hold_max_ms(&self) -> f64 {
-        self.hold_us.max() as f64 / 1000.0
-    }
 }
 
 #[cfg(test)]
@@ -142,7 +108,7 @@ mod tests {
 
     #[test]
     fn longest_pause_around_a_kill_is_measured() {
-        let ledger = BuyerRecord::new().unwrap();
+        let ledger = BuyerRecord::default();
         let mut stats = ledger.stats();
         let start = Instant::now();
         let ms = |ms: u64| start + Duration::from_millis(ms);

@@ -1,7 +1,6 @@
 //! Defines the demo's ticket prices, and checks each replica's order totals. The expected totals are calculated here,
 //! independently of the nodes' pricing code.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 
 use onsale_proto::channel::v1::SeatMap;
@@ -37,8 +36,7 @@ pub fn list(categories: &[String]) -> String {
     for (number, name) in (0..).zip(categories) {
         let name = toml::Value::from(name.as_str());
         let (adult, child) = (euros(price(number)), euros(price(number) / 2));
-        // Writing to a string does not fail.
-        let _ = writeln!(list, "{name} = {{ adult = \"{adult}\", child = \"{child}\" }}");
+        list += &format!("{name} = {{ adult = \"{adult}\", child = \"{child}\" }}\n");
     }
     let fee = euros(FEE);
     list + &format!("[[fee]]\nname = \"Booking fee\"\namount = \"{fee}\"\n")

@@ -1,19 +1,18 @@
 //! `demo --observe`: runs Prometheus next to the demo's nodes, with the project's alert rules and runbooks, on the port
 //! that `grafana/provisioning` expects.
 
-use std::fs::File;
+use std::ffi::OsStr;
 use std::io::ErrorKind;
 use std::net::{TcpListener, TcpStream};
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use serde_json::json;
 
-/// The port that Grafana's provisioning expects.
+use crate::local::process::Process;
+
 const PORT: u16 = 9090;
 const PROGRAM: &str = "prometheus";
 const START_TIMEOUT: Duration = Duration::from_secs(10);
@@ -96,7 +95,7 @@ const RUNBOOKS: &[(&str, &str)] = pages![
 
 /// A Prometheus process, which is killed on drop.
 pub struct Observer {
-    process: Child,
+    process: Process,
     pub address: String,
 }
 
@@ -121,26 +120,14 @@ impl Observer {
         });
         std::fs::write(&configuration, serde_json::to_vec_pretty(&text)?)?;
         let address = format!("127.0.0.1:{}", free_port()?);
-        let log = File::create(dir.join("prometheus.log"))?;
-        let mut command = Command::new(PROGRAM);
-        command
-            .arg(format!("--config.file={}", configuration.display()))
-            .arg(format!("--storage.tsdb.path={}", dir.join("tsdb").display()))
-            .arg(format!("--web.listen-address={address}"))
-            .arg(format!("--web.external-url=http://{address}"))
-            .arg(format!("--web.user-assets={}", pages.display()))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log);
-        // SAFETY: the closure only calls `prctl`, and does not allocate between fork and exec.
-        unsafe {
-            command.pre_exec(|| {
-                // Stop Prometheus even if the demo is killed.
-                libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
-                Ok(())
-            });
-        }
-        match command.spawn() {
+        let arguments = [
+            format!("--config.file={}", configuration.display()),
+            format!("--storage.tsdb.path={}", dir.join("tsdb").display()),
+            format!("--web.listen-address={address}"),
+            format!("--web.external-url=http://{address}"),
+            format!("--web.user-assets={}", pages.display()),
+        ];
+        match Process::run(Path::new(PROGRAM), &arguments.each_ref().map(OsStr::new), &dir.join("prometheus.log")) {
             Ok(process) => {
                 let mut observer = Observer { process, address };
                 observer.wait_until_up(dir)?;
@@ -169,14 +156,6 @@ impl Observer {
 
     pub(crate) fn has_default_port(&self) -> bool {
         self.address.ends_with(&format!(":{PORT}"))
-    }
-}
-
-impl Drop for Observer {
-    fn drop(&mut self) {
-        // The process may already have exited.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 
@@ -211,7 +190,7 @@ mod tests {
     #[test]
     fn early_exit_is_reported() {
         let port = TcpListener::bind(("127.0.0.1", 0)).and_then(|listener| listener.local_addr());
-        let process = Command::new("false").spawn().unwrap();
+        let process = Process::run(Path::new("false"), &[], Path::new("/dev/null")).unwrap();
         let mut observer = Observer { process, address: port.unwrap().to_string() };
         let result = observer.wait_until_up(Path::new("here"));
         let error = result.expect_err("nobody listens").to_string();

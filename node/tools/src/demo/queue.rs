@@ -1,9 +1,9 @@
 //! Drives the demo's waiting room: visitors join through one of the partners, and each admitted visitor claims a pass
 //! and becomes a buyer. Afterwards, the order of admission is audited.
 //!
-//! Visitors wait in the *lobby* until the *draw* shuffles them. The API calls a queue position a `place`. The
-//! *evidence* is the signed list of visitors that the node publishes. In it, `released_as` is a visitor's number in the
-//! order of admission, and `passed_with` is the number of seats that were left when their party was skipped.
+//! The API calls the lobby's shuffle the *draw*, and a queue position a `place`. The *evidence* is the signed list of
+//! visitors that the node publishes. In it, `released_as` is a visitor's number in the order of admission, and
+//! `passed_with` is the number of seats that were left when their party was skipped.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -84,7 +84,8 @@ pub async fn join_all(event: u64, crowds: &[Crowd], party: &impl Fn(&Id) -> u8) 
         .map(|(visitors, batch)| async move {
             let with_party = |id: &Id| (*id, party(id));
             let batch: Vec<(Id, u8)> = batch.iter().map(with_party).collect();
-            let joined = visitors.join(event, &batch, 0);
+            let priority_class = 0;
+            let joined = visitors.join(event, &batch, priority_class);
             with_timeout(joined).await.context("visitors cannot join the waiting room")
         })
         .buffer_unordered(JOINS_AT_ONCE * crowds.len())

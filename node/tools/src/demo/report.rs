@@ -1,7 +1,6 @@
 //! The demo's final report, as text and as JSON, and the checks that decide its exit status.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use onsale_api::responses::{Earned, Earnings};
 use onsale_audit::verify::Verdict;
@@ -177,91 +176,53 @@ impl Report {
 
     pub fn text(&self) -> String {
         let summary = &self.summary;
-        let mut text = String::new();
         let title = if summary.seats_sold == summary.seats_total { "SOLD OUT" } else { "NOT SOLD OUT" };
-        // Writes a labelled row, or an unindented line if the label is empty.
-        let mut line = |label: &str, value: String| {
-            // Writing to a string does not fail.
-            let _ = match label {
-                "" => writeln!(text, "{value}"),
-                label => writeln!(text, "    {label:<26}{value}"),
-            };
-        };
-        line("", String::new());
-        line("", format!("  {title}    {}", self.venue));
-        line("", String::new());
-        self.write_sales(&mut line);
-        self.write_failover(&mut line);
-        self.write_revenue(&mut line);
-        self.write_audit(&mut line);
-        text
+        let mut out = Text::default();
+        out.heading(format!("{title}    {}", self.venue));
+        self.write_sales(&mut out);
+        self.write_failover(&mut out);
+        self.write_revenue(&mut out);
+        self.write_audit(&mut out);
+        out.0
     }
 
-    fn write_sales(&self, line: &mut impl FnMut(&str, String)) {
+    fn write_sales(&self, out: &mut Text) {
         let summary = &self.summary;
-        line(
-            "seats",
-            format!(
-                "{} of {} sold in {:.1} s ({:.0} per second)",
-                format_count(summary.seats_sold),
-                format_count(summary.seats_total),
-                summary.duration_s,
-                summary.sold_per_s
-            ),
-        );
-        line(
-            "waiting room",
-            format!(
-                "{} joined, {} admitted, of whom {} did not show up",
-                format_count(summary.visitors),
-                format_count(summary.admitted),
-                format_count(self.no_shows)
-            ),
-        );
-        line("admission rate", format!("{:.0}% of the limit", summary.utilisation * 100.0));
-        let bought = self.orders.saturating_sub(self.leftover_orders);
-        line(
-            "orders",
-            format!(
-                "{} in the main sale, {} for the last single seats",
-                format_count(bought),
-                format_count(self.leftover_orders)
-            ),
-        );
-        line(
+        let [sold, total, joined, admitted, no_shows] =
+            [summary.seats_sold, summary.seats_total, summary.visitors, summary.admitted, self.no_shows]
+                .map(format_count);
+        let (seconds, rate) = (summary.duration_s, summary.sold_per_s);
+        out.row("seats", format!("{sold} of {total} sold in {seconds:.1} s ({rate:.0} per second)"));
+        out.row("waiting room", format!("{joined} joined, {admitted} admitted, of whom {no_shows} did not show up"));
+        out.row("admission rate", format!("{:.0}% of the limit", summary.utilisation * 100.0));
+        let [main, last] = [self.orders.saturating_sub(self.leftover_orders), self.leftover_orders].map(format_count);
+        out.row("orders", format!("{main} in the main sale, {last} for the last single seats"));
+        let [served, released, unpaid, unseated] =
+            [self.parties, self.released, summary.holds_expired, self.found_no_seats].map(format_count);
+        out.row(
             "buyers",
-            format!(
-                "{} served; {} released their seats, {} never paid, {} found no seats",
-                format_count(self.parties),
-                format_count(self.released),
-                format_count(summary.holds_expired),
-                format_count(self.found_no_seats)
-            ),
+            format!("{served} served; {released} released their seats, {unpaid} never paid, {unseated} found no seats"),
         );
-        line("holds", format!("{} placed", format_count(self.holds)));
-        line("requests rejected", refusals(&self.refusals));
-        line(
+        out.row("holds", format!("{} placed", format_count(self.holds)));
+        out.row("requests rejected", refusals(&self.refusals));
+        out.row(
             "groups seated apart",
             match summary.split_groups {
                 0 => "none".to_owned(),
                 groups => format!("{}, all with the buyer's consent", format_count(groups)),
             },
         );
-        line("orphan seats", format!("{} single seats were left between groups", format_count(summary.orphan_seats)));
-        line(
-            "hold latency",
-            format!(
-                "p50 {:.1} ms, p99 {:.1} ms, max {} ms",
-                summary.hold_p50_ms,
-                summary.hold_p99_ms,
-                format_count(self.hold_max_ms.round() as u64)
-            ),
+        out.row(
+            "orphan seats",
+            format!("{} single seats were left between groups", format_count(summary.orphan_seats)),
         );
+        let (p50, p99, max) = (summary.hold_p50_ms, summary.hold_p99_ms, format_count(self.hold_max_ms.round() as u64));
+        out.row("hold latency", format!("p50 {p50:.1} ms, p99 {p99:.1} ms, max {max} ms"));
     }
 
-    fn write_failover(&self, line: &mut impl FnMut(&str, String)) {
+    fn write_failover(&self, out: &mut Text) {
         let summary = &self.summary;
-        line(
+        out.row(
             "nodes killed",
             match self.kills {
                 0 => "none".to_owned(),
@@ -271,15 +232,9 @@ impl Report {
                 ),
             },
         );
-        line(
-            "requests retried",
-            format!(
-                "{} after an error, {} with an unknown outcome",
-                format_count(self.retries),
-                format_count(self.unknown)
-            ),
-        );
-        line(
+        let [retries, unknown] = [self.retries, self.unknown].map(format_count);
+        out.row("requests retried", format!("{retries} after an error, {unknown} with an unknown outcome"));
+        out.row(
             "duplicate requests",
             match self.inconsistent {
                 0 => format!("{} sent, each got the original response", format_count(self.duplicates)),
@@ -287,64 +242,32 @@ impl Report {
             },
         );
         if self.abandoned > 0 {
-            line("requests abandoned", format_count(self.abandoned));
+            out.row("requests abandoned", format_count(self.abandoned));
         }
     }
 
-    fn write_revenue(&self, line: &mut impl FnMut(&str, String)) {
+    fn write_revenue(&self, out: &mut Text) {
         let summary = &self.summary;
-        let (revenue, orders) = (summary.revenue_minor, summary.paid_orders);
-        line("", String::new());
-        line(
-            "",
-            format!(
-                "  Revenue: {} {} from {} orders, including fees",
-                money(revenue),
-                summary.currency,
-                format_count(orders)
-            ),
-        );
-        line("", String::new());
-        line(
-            "tickets issued",
-            format!(
-                "{}; {} payments arrived late, of which {} were refunded",
-                format_count(summary.tickets_issued),
-                format_count(summary.late_payments),
-                format_count(summary.auto_refunds)
-            ),
-        );
+        let (revenue, orders) = (money(summary.revenue_minor), format_count(summary.paid_orders));
+        out.heading(format!("Revenue: {revenue} {} from {orders} orders, including fees", summary.currency));
+        let [issued, late, refunded] =
+            [summary.tickets_issued, summary.late_payments, summary.auto_refunds].map(format_count);
+        out.row("tickets issued", format!("{issued}; {late} payments arrived late, of which {refunded} were refunded"));
         for rows in self.earned.chunk_by(|a, b| a.category == b.category) {
-            line(&rows[0].category, by_channel(rows));
+            out.row(&rows[0].category, by_channel(rows));
         }
-        let after_sale = &summary.after_sale;
-        line(
-            "after the sale",
-            format!("{} tickets refunded, {} exchanged", after_sale.returned_tickets, after_sale.exchanged),
-        );
-        line(
-            "check-in at two gates",
-            format!(
-                "{} admitted; {} duplicate or voided tickets rejected",
-                after_sale.entered, after_sale.refused_entries
-            ),
-        );
+        let AfterSale { returned_tickets, exchanged, entered, refused_entries: refused, .. } = &summary.after_sale;
+        out.row("after the sale", format!("{returned_tickets} tickets refunded, {exchanged} exchanged"));
+        out.row("check-in at two gates", format!("{entered} admitted; {refused} duplicate or voided tickets rejected"));
     }
 
-    fn write_audit(&self, line: &mut impl FnMut(&str, String)) {
+    fn write_audit(&self, out: &mut Text) {
         let (summary, after_sale) = (&self.summary, &self.summary.after_sale);
-        line("", String::new());
-        line(
-            "",
-            format!(
-                "  Audit: {} replicas compared with the confirmations that buyers received",
-                self.findings.replicas
-            ),
-        );
-        line("", String::new());
-        line("seats sold twice", format_count(summary.oversold));
-        line("confirmed orders lost", format_count(summary.lost_orders));
-        line(
+        let replicas = self.findings.replicas;
+        out.heading(format!("Audit: {replicas} replicas compared with the confirmations that buyers received"));
+        out.row("seats sold twice", format_count(summary.oversold));
+        out.row("confirmed orders lost", format_count(summary.lost_orders));
+        out.row(
             "replicas",
             if summary.replicas_agree {
                 format!(
@@ -356,20 +279,20 @@ impl Report {
                 "DO NOT AGREE".to_owned()
             },
         );
-        line("ledger imbalance", format!("{} {}", money(summary.ledger_imbalance), summary.currency));
-        line("paid without a ticket", format_count(summary.paid_without_ticket));
-        line("tickets without payment", format_count(summary.ticket_without_payment));
-        line("check-in errors", format_count(after_sale.wrong_entries));
-        line(
+        out.row("ledger imbalance", format!("{} {}", money(summary.ledger_imbalance), summary.currency));
+        out.row("paid without a ticket", format_count(summary.paid_without_ticket));
+        out.row("tickets without payment", format_count(summary.ticket_without_payment));
+        out.row("check-in errors", format_count(after_sale.wrong_entries));
+        out.row(
             "payment reconciliation",
             format!(
                 "{} mismatches (self-test: {} errors injected, {} missed)",
                 after_sale.recon_mismatches, after_sale.recon_planted, after_sale.recon_overlooked
             ),
         );
-        line("queue positions lost", format_count(summary.join_lost));
-        line("queue passes overspent", format_count(summary.passes_spent_twice));
-        line(
+        out.row("queue positions lost", format_count(summary.join_lost));
+        out.row("queue passes overspent", format_count(summary.passes_spent_twice));
+        out.row(
             "admitted out of order",
             if self.admissions.is_verified {
                 format!("{}, verified from the draw evidence", format_count(summary.admitted_out_of_order))
@@ -378,7 +301,7 @@ impl Report {
             },
         );
         if let Some(audit_log) = &self.audit_log {
-            line(
+            out.row(
                 "audit log",
                 match audit_log {
                     Ok(verdict) => format!(
@@ -391,14 +314,27 @@ impl Report {
             );
         }
         if self.findings.unconfirmed_orders > 0 {
-            line(
+            out.row(
                 "unacknowledged orders",
                 format!("{} (the buyers timed out before the response arrived)", self.findings.unconfirmed_orders),
             );
         }
         for error in &self.findings.faults {
-            line("", format!("    ! {error}"));
+            out.0 += &format!("    ! {error}\n");
         }
+    }
+}
+
+#[derive(Default)]
+struct Text(String);
+
+impl Text {
+    fn heading(&mut self, title: String) {
+        self.0 += &format!("\n  {title}\n\n");
+    }
+
+    fn row(&mut self, label: &str, value: String) {
+        self.0 += &format!("    {label:<26}{value}\n");
     }
 }
 

@@ -38,7 +38,7 @@ use crate::load::connect::{Bearer, MachineClock, Tcp};
 use crate::load::keys::IdGenerator;
 use crate::load::{Client, Payments, TripClient, WaitingRoomClient};
 use crate::local::api::{self, Api, NewEvent, Partner};
-use crate::local::provider::{self, Provider};
+use crate::local::provider::RunningProvider;
 use crate::local::{LocalCluster, Settings};
 
 /// A prepared on-sale, in which nothing has been sold yet.
@@ -60,10 +60,9 @@ pub struct DemoCluster {
     pub partners: Vec<Partner>,
     pub event: u64,
     pub observer: Option<Observer>,
-    pub provider: provider::RunningProvider,
+    pub provider: RunningProvider,
 }
 
-const THINK_TIME_S: f64 = 1.0;
 /// The lowest admission rate, which applies to small venues.
 const PER_S_MIN: f64 = 20.0;
 /// The share of the provider's webhooks that are duplicated, delayed or dropped.
@@ -77,14 +76,10 @@ const SESSION_VISITORS_OF_10: u64 = 7;
 const OVERBOOKING: f64 = 1.25;
 
 impl Scenario {
-    pub(crate) async fn prepare(mut settings: Settings, args: &Args, venue: &Venue) -> anyhow::Result<Scenario> {
+    pub(crate) async fn prepare(settings: Settings, args: &Args, venue: &Venue) -> anyhow::Result<Scenario> {
         eprintln!("\n  Simulating an on-sale: {}, {} seats", venue.name, format_count(venue.places));
         eprintln!("  Starting three nodes and a sandbox payment provider ...");
-        let provider = Provider::new()?;
-        provider.configure(&mut settings.base);
-        let executable = settings.executable.clone();
-        let local = LocalCluster::start_async(settings).await?;
-        let provider = provider.start(&executable, &local, WEBHOOK_FAULTS)?;
+        let (local, provider) = LocalCluster::start_with_provider(settings, WEBHOOK_FAULTS).await?;
         for node in local.nodes() {
             eprintln!("    node {}  gRPC {}", node.id, node.partner_address);
         }
@@ -118,14 +113,14 @@ impl Scenario {
         }
         let (views, view) = watch::channel(Arc::new(first));
         tokio::spawn(watcher::watch(client, event, uncounted.clone(), views));
-        let ledger = BuyerRecord::new()?;
-        ledger.stats().uncounted = uncounted;
+        let record = BuyerRecord::default();
+        record.stats().uncounted = uncounted;
         let sale = Sale {
             event,
             offer,
             kinds,
             layout,
-            record: ledger,
+            record,
             view,
             for_sale,
             pause_at: AtomicU64::new(0),
@@ -228,7 +223,18 @@ impl Scenario {
         if tokio::time::timeout(STALL_TIMEOUT, closing).await.is_err() {
             bail!("timed out waiting for the last buyers to finish");
         }
-        let duration = sold_out_in.unwrap_or_default();
+        self.finish(args, &kills, &clients, &crowds, sold_out_in.unwrap_or_default()).await
+    }
+
+    /// Lets the payments settle, and audits the sale.
+    async fn finish(
+        self,
+        args: &Args,
+        kills: &Kills,
+        clients: &[Arc<PartnerClients>],
+        crowds: &[Crowd],
+        duration: Duration,
+    ) -> anyhow::Result<(Report, DemoCluster)> {
         // Pause the waiting room, or each returned ticket would admit more visitors and grow the log during the audit.
         let (api, event) = (self.api.clone(), self.sale.event);
         api::run_blocking(move || api.pause_queue(event)).await?;
@@ -236,7 +242,7 @@ impl Scenario {
         settle(&self.api, self.sale.event).await?;
         eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, revenue) = self.audit().await?;
-        let admissions = Admissions { passes_spent_twice, ..self.audit_room(&crowds).await? };
+        let admissions = Admissions { passes_spent_twice, ..self.audit_room(crowds).await? };
         let counters =
             Vec::from_iter(clients.iter().flat_map(|it| [it.sales.retry_stats(), it.payments.retry_stats()]));
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
@@ -244,7 +250,7 @@ impl Scenario {
         let log_verdict = api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
         let report = Report {
             audit_log: Some(log_verdict),
-            ..self.report(args, &kills, &counters, duration, findings, admissions)
+            ..self.report(args, kills, &counters, duration, findings, admissions)
         };
         Ok((report.with_revenue(revenue), self.cluster))
     }
@@ -287,7 +293,6 @@ impl Scenario {
             pass: admitted.pass.text,
             keys: IdGenerator::new(seed, &self.wall),
             rng: StdRng::seed_from_u64(seed),
-            think_time: THINK_TIME_S,
         }
     }
 
@@ -316,8 +321,8 @@ impl Scenario {
             free: view.free,
             for_sale: self.sale.for_sale,
             per_s,
-            hold_p50_ms: stats.hold_ms(0.5),
-            hold_p99_ms: stats.hold_ms(0.99),
+            hold_p50_ms: stats.hold_latencies.quantile_ms(0.5),
+            hold_p99_ms: stats.hold_latencies.quantile_ms(0.99),
             leader,
             leftovers: self.sale.only_leftovers.load(Ordering::Relaxed),
         }
@@ -341,8 +346,7 @@ impl Scenario {
         let stats = self.sale.record.stats();
         let seconds = duration.as_secs_f64();
         let total = |field: fn(&RetryStats) -> &AtomicU64| -> u64 {
-            let counts = counters.iter().map(|it| field(it).load(Ordering::Relaxed));
-            counts.sum()
+            counters.iter().map(|it| field(it).load(Ordering::Relaxed)).sum()
         };
         Report {
             summary: Summary {
@@ -354,8 +358,8 @@ impl Scenario {
                 holds_expired: stats.expired,
                 split_groups: stats.split_groups,
                 orphan_seats: self.sale.orphans.load(Ordering::Relaxed),
-                hold_p50_ms: round(stats.hold_ms(0.5)),
-                hold_p99_ms: round(stats.hold_ms(0.99)),
+                hold_p50_ms: round(stats.hold_latencies.quantile_ms(0.5)),
+                hold_p99_ms: round(stats.hold_latencies.quantile_ms(0.99)),
                 sold_per_s: round(findings.seats_sold as f64 / seconds.max(0.001)),
                 failover_gap_ms: round(kills.longest_pause().as_secs_f64() * 1000.0),
                 duration_s: round(seconds),
@@ -371,7 +375,7 @@ impl Scenario {
             venue: self.sale.layout.name.clone(),
             parties: stats.parties,
             orders: stats.orders.len() as u64,
-            hold_max_ms: stats.hold_max_ms(),
+            hold_max_ms: stats.hold_latencies.max_ms(),
             holds: stats.holds,
             released: stats.released,
             found_no_seats: stats.found_no_seats,

@@ -27,13 +27,11 @@ use super::kills::Kills;
 use super::queue::{self, Admitted};
 use super::report::Admissions;
 use super::screen::{Progress, Screen};
-use super::{Args, NODES, VISITORS_PER_SEAT, scenario};
+use super::{Args, VISITORS_PER_SEAT, scenario};
 use crate::audit;
 use crate::load::WaitingRoomClient;
 use crate::load::connect::Bearer;
-use crate::local::api;
-use crate::local::provider::Provider;
-use crate::local::{LocalCluster, Settings};
+use crate::local::{LocalCluster, api};
 
 const SEASON: &str = include_str!("../../assets/config/events/season.toml");
 const PRICES: &str = include_str!("../../assets/config/prices/season.toml");
@@ -56,9 +54,7 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
     };
     // Fail early if the file is not writable.
     write("")?;
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
-    let (findings, backup_result) = runtime.block_on(async {
+    let (findings, backup_result) = crate::runtime()?.block_on(async {
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -80,14 +76,9 @@ pub fn run(args: &Args) -> anyhow::Result<()> {
 /// Returns the findings, and the result of waiting for the backup, if there is one.
 async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)> {
     // Start the cluster and the sandbox payment provider, and create the events.
-    let mut settings = Settings::for_current_exe(NODES, args.profile)?;
-    settings.data.clone_from(&args.data);
-    super::backup::configure(args, &mut settings)?;
+    let settings = super::settings(args)?;
     let program = settings.executable.clone();
-    let provider = Provider::new()?;
-    provider.configure(&mut settings.base);
-    let mut local = LocalCluster::start_async(settings).await?;
-    let provider = provider.start(&program, &local, scenario::WEBHOOK_FAULTS)?;
+    let (mut local, provider) = LocalCluster::start_with_provider(settings, scenario::WEBHOOK_FAULTS).await?;
     let api = local.api();
     let partner = api.create_partner("Season shop")?;
     let events = create_events(&program, &local)?;
@@ -95,7 +86,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let groups = groups.collect::<anyhow::Result<Vec<u32>>>()?;
 
     let shop = Shop::new(&local, &partner.key, events.clone(), args.seed)?;
-    let crowd = Arc::new(Crowd::new(shop, seats()?)?);
+    let crowd = Arc::new(Crowd::new(shop, seats()?));
     let for_sale = crowd.for_sale();
     eprintln!("  {for_sale} seats in each of {} events, in Raft groups {groups:?}", events.len());
 
@@ -159,8 +150,7 @@ async fn run_buyers(
         }
         let sold = crowd.sold();
         // The first kill targets the first event's leader, which coordinates all season tickets.
-        let step = kills.step(local, &api, first_event, sold, &crowd.record, &screen);
-        step.await?;
+        kills.step(local, &api, first_event, sold, &crowd.record, &screen).await?;
         crowd.stop_at(kills.pause_threshold());
         if sold != last_sold {
             (last_sold, last_progress) = (sold, Instant::now());
@@ -176,8 +166,8 @@ async fn run_buyers(
                 free: event.seats.free,
                 for_sale,
                 per_s: sold as f64 / start.elapsed().as_secs_f64(),
-                hold_p50_ms: stats.hold_ms(0.5),
-                hold_p99_ms: stats.hold_ms(0.99),
+                hold_p50_ms: stats.hold_latencies.quantile_ms(0.5),
+                hold_p99_ms: stats.hold_latencies.quantile_ms(0.99),
                 leader: event.leader,
                 leftovers: false,
             });

@@ -4,14 +4,19 @@ use std::collections::BTreeMap;
 
 use onsale_statements::DifferenceKind::{self, *};
 
+// Columns of the statement.
+const PAYMENT: usize = 2;
+const CHARGE: usize = 3;
+const AMOUNT: usize = 4;
+const CURRENCY: usize = 5;
+
 /// Returns the statement with up to ten errors, and the kind and reference under which each must be reported.
 pub fn inject(statement: &str) -> (String, Vec<(DifferenceKind, String)>) {
-    // Columns 2 to 5 are the payment reference, the charge ID, the amount and the currency.
     let mut rows: Vec<Vec<String>> =
         statement.lines().map(|line| line.split(',').map(String::from).collect()).collect();
     let mut by_payment: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (at, row) in rows.iter().enumerate().skip(1) {
-        by_payment.entry(row[2].clone()).or_default().push(at);
+        by_payment.entry(row[PAYMENT].clone()).or_default().push(at);
     }
     let single_rows = by_payment.values().filter(|rows| rows.len() == 1).map(|rows| rows[0]);
     let kinds = [WithUsOnly, AtProviderOnly, Amount, Currency, Twice].repeat(2);
@@ -20,15 +25,15 @@ pub fn inject(statement: &str) -> (String, Vec<(DifferenceKind, String)>) {
         let mut copy = rows[at].clone();
         match kind {
             WithUsOnly => rows[at].clear(),
-            Amount => rows[at][4].push('0'),
-            Currency => rows[at][5] = "USD".into(),
+            Amount => rows[at][AMOUNT].push('0'),
+            Currency => rows[at][CURRENCY] = "USD".into(),
             Twice => rows.push(copy.clone()),
             _ => {
-                (copy[2], copy[3]) = (format!("stranger-{at}"), format!("ch_stranger_{at}"));
+                (copy[PAYMENT], copy[CHARGE]) = (format!("stranger-{at}"), format!("ch_stranger_{at}"));
                 rows.push(copy.clone());
             }
         }
-        faults.push((kind, copy.swap_remove(2)));
+        faults.push((kind, copy.swap_remove(PAYMENT)));
     }
     let text = rows.iter().map(|row| row.join(",") + "\n").collect();
     (text, faults)

@@ -25,28 +25,20 @@ pub enum Line {
 }
 
 impl Line {
-    /// Requests the best available seats in one section, which need not be adjacent.
-    pub fn best_in(section: u16, quantity: u16) -> Line {
-        Line::Best {
-            quantity,
-            category: None,
-            or_cheaper: false,
-            accessible: false,
-            split: true,
-            sections: vec![section],
-        }
+    /// Requests the best adjacent seats in any category.
+    pub fn best(quantity: u16) -> Line {
+        Line::best_among(Vec::new(), quantity)
     }
 
-    /// Requests the best available seats in any category.
-    pub fn best(quantity: u16) -> Line {
-        Line::Best {
-            quantity,
-            category: None,
-            or_cheaper: false,
-            accessible: false,
-            split: false,
-            sections: Vec::new(),
-        }
+    /// Like `best`, but only in these sections.
+    pub fn best_among(sections: Vec<u16>, quantity: u16) -> Line {
+        Line::Best { quantity, category: None, or_cheaper: false, accessible: false, split: false, sections }
+    }
+
+    /// Requests the best available seats in one section, which need not be adjacent.
+    pub fn best_in(section: u16, quantity: u16) -> Line {
+        let sections = vec![section];
+        Line::Best { quantity, category: None, or_cheaper: false, accessible: false, split: true, sections }
     }
 }
 
@@ -79,6 +71,13 @@ pub enum Call {
     },
 }
 
+impl Call {
+    /// The hold's ID is also its buyer's, so that no limit per buyer applies.
+    pub fn hold_for_new_buyer(hold: Id, line: Line) -> Call {
+        Call::PlaceHold { pass: String::new(), hold, buyer: hold, ttl_s: 0, lines: vec![line] }
+    }
+}
+
 /// `count` consecutive seats in one section, starting at `first`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Run {
@@ -96,7 +95,7 @@ pub struct Rejected {
     pub retry: u8,
     pub section: u16,
     pub seat: u32,
-    /// `a` and `b` are details whose meaning depends on the reason.
+    /// `a` and `b` are details whose meaning depends on the reason, as `session.proto` describes.
     pub a: u64,
     pub b: u64,
 }

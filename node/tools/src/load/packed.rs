@@ -28,6 +28,12 @@ const CANCEL_ORDER: u8 = 5;
 const PLACE_HOLD_WITH_PASS: u8 = 6;
 const JOIN_ROOM: u8 = 60;
 
+// The statuses of an answer.
+const DONE: u8 = 0;
+const REJECTED: u8 = 1;
+const FAILED: u8 = 2;
+const UNKNOWN: u8 = 3;
+
 const LINE_SEATS: u8 = 1;
 const LINE_BEST: u8 = 2;
 const LINE_GENERAL: u8 = 3;
@@ -244,27 +250,26 @@ impl<'a> Answers<'a> {
         let length = usize::from(u16_at(rest.get(..24)?, 0));
         let body = rest.get(..length)?.get(24..)?;
         let outcome = match rest[2] {
-            0 => {
+            DONE => {
                 let count = usize::from(u16_at(body.get(..10)?, 8));
                 Outcome::Done { deadline_ms: u64_at(body, 0), runs: Runs(body.get(10..10 + count * 8)?) }
             }
-            1 => {
+            REJECTED => {
                 let body = body.get(..24)?;
                 Outcome::Rejected(Rejected {
                     reason: u16_at(body, 0),
                     retry: rest[3],
                     section: u16_at(body, 2),
                     seat: u32_at(body, 4),
-                    // The meaning of these two details depends on the reason.
                     a: u64_at(body, 8),
                     b: u64_at(body, 16),
                 })
             }
-            2 => {
+            FAILED => {
                 let body = body.get(..6)?;
                 Outcome::Failed { reason: u16_at(body, 0), retry_after_ms: u32_at(body, 2) }
             }
-            3 => Outcome::Unknown,
+            UNKNOWN => Outcome::Unknown,
             _ => return None,
         };
         self.at += length;
@@ -295,15 +300,15 @@ fn u16_at(bytes: &[u8], at: usize) -> u16 {
 }
 
 fn u32_at(bytes: &[u8], at: usize) -> u32 {
-    let mut value = [0; 4];
-    value.copy_from_slice(&bytes[at..at + 4]);
-    u32::from_le_bytes(value)
+    u32::from_le_bytes(array_at(bytes, at))
 }
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {
-    let mut value = [0; 8];
-    value.copy_from_slice(&bytes[at..at + 8]);
-    u64::from_le_bytes(value)
+    u64::from_le_bytes(array_at(bytes, at))
+}
+
+fn array_at<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
+    *bytes[at..].first_chunk().expect("the length was checked")
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1 as pb;
 
@@ -10,6 +9,7 @@ use super::adapter::Adapter;
 use super::call::{Id, Rejected};
 use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
+use super::unary::bytes;
 
 pub struct Payments(Adapter);
 
@@ -31,14 +31,7 @@ impl Payments {
         hold: &Id,
         order: &Id,
     ) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
-        let request = pb::StartPaymentRequest {
-            event_id,
-            idempotency_key: bytes(key),
-            hold_id: bytes(hold),
-            order_id: bytes(order),
-            ..pb::StartPaymentRequest::default()
-        };
-        Ok(self.0.call(request).await?.map(|it| it.payment.unwrap_or_default()))
+        Ok(self.0.call(start_request(event_id, key, hold, order)).await?.map(|it| it.payment.unwrap_or_default()))
     }
 
     /// Returns the current state of an order's payment.
@@ -48,6 +41,7 @@ impl Payments {
     }
 }
 
-fn bytes(id: &Id) -> Bytes {
-    Bytes::copy_from_slice(id)
+pub(super) fn start_request(event_id: u64, key: &Id, hold: &Id, order: &Id) -> pb::StartPaymentRequest {
+    let [idempotency_key, hold_id, order_id] = [key, hold, order].map(bytes);
+    pb::StartPaymentRequest { event_id, idempotency_key, hold_id, order_id, ..Default::default() }
 }

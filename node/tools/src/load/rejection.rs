@@ -29,7 +29,7 @@ pub fn parse(reason: &str, metadata: &Metadata) -> Option<Rejected> {
 pub(crate) fn parse_as_packed(reason: &str, metadata: &Metadata) -> Option<Rejected> {
     let rejected = parse(reason, metadata)?;
     let text = |name: &str| metadata.get(name).map_or("", String::as_str);
-    // A rejection without values still has the names of its details, in order.
+    // `a` and `b` are the first two details that have no field of their own. A blank rejection lists their names.
     let blank = Rejection::unpack(Packed { reason: rejected.reason, ..Packed::default() })?;
     let mut values = blank.facts().into_iter().filter_map(|(name, _)| match name {
         "section" | "seat" | "held" => None,
@@ -44,8 +44,7 @@ pub(crate) fn parse_as_packed(reason: &str, metadata: &Metadata) -> Option<Rejec
         "fault" => PassFault::from_str_name(&format!("PASS_FAULT_{}", text(name))).map(|it| it as u64),
         _ => Some(number(metadata, name)),
     });
-    let [a, b] = [(); 2].map(|()| values.next().unwrap_or(0));
-    Some(Rejected { a, b, ..rejected })
+    Some(Rejected { a: values.next().unwrap_or(0), b: values.next().unwrap_or(0), ..rejected })
 }
 
 pub fn number(metadata: &Metadata, name: &str) -> u64 {

@@ -63,16 +63,8 @@ impl<T> Slab<T> {
 
     /// Removes and returns all values.
     pub fn drain(&mut self) -> Vec<T> {
-        let mut values = Vec::with_capacity(self.len());
-        for index in 0..self.slots.len() {
-            let slot = &mut self.slots[index];
-            if let Some(value) = slot.value.take() {
-                slot.generation = (slot.generation + 1) & 0xffff;
-                self.free.push(index as u32);
-                values.push(value);
-            }
-        }
-        values
+        let ids: Vec<u32> = (0_u32..).zip(&self.slots).map(|(at, slot)| slot.generation << INDEX_BITS | at).collect();
+        ids.into_iter().filter_map(|call_id| self.remove(call_id)).collect()
     }
 }
 

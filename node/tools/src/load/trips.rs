@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1 as pb;
 
@@ -32,8 +31,8 @@ impl TripClient {
     ) -> Result<Answer, GaveUp> {
         let request = pb::PlaceHoldRequest {
             event_id,
-            idempotency_key: Bytes::copy_from_slice(hold),
-            buyer: Bytes::copy_from_slice(buyer),
+            idempotency_key: unary::bytes(hold),
+            buyer: unary::bytes(buyer),
             pass_token: pass.to_owned(),
             lines: lines.iter().map(unary::line).collect(),
             trip: Some(trip),

@@ -111,8 +111,7 @@ where
 
 /// Converts a call to its protobuf message.
 pub fn request(event_id: u64, key: Id, call: &Call) -> Request {
-    let idempotency_key = Bytes::copy_from_slice(&key);
-    let bytes = |id: &Id| Bytes::copy_from_slice(id);
+    let idempotency_key = bytes(&key);
     match call {
         Call::PlaceHold { pass, hold, buyer, ttl_s, lines } => Request::PlaceHold(pb::PlaceHoldRequest {
             pass_token: pass.clone(),
@@ -154,6 +153,10 @@ pub fn request(event_id: u64, key: Id, call: &Call) -> Request {
     }
 }
 
+pub(super) fn bytes(id: &Id) -> Bytes {
+    Bytes::copy_from_slice(id)
+}
+
 pub(super) fn done_answer(revision: u64, log_index: u64, deadline_ms: u64, seats: &[pb::SeatRun]) -> Answer {
     Answer::Done { revision, log_index, deadline_ms, seats: runs(seats) }
 }
@@ -162,7 +165,6 @@ pub fn runs(seats: &[pb::SeatRun]) -> Vec<Run> {
     seats.iter().map(|run| Run { section: run.section as u16, count: run.count as u16, first: run.first }).collect()
 }
 
-/// Converts a line to its protobuf message.
 pub fn line(line: &Line) -> pb::HoldLine {
     use pb::hold_line::Line as Wire;
     let wire = match line {

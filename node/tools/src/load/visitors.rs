@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1 as pb;
 
@@ -10,7 +9,7 @@ use super::adapter::Adapter;
 use super::call::{Id, Rejected};
 use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
-use super::unary::RETRY_DELAY;
+use super::unary::{RETRY_DELAY, bytes};
 
 /// The maximum number of visitors per call.
 pub const BATCH: usize = 1000;
@@ -51,8 +50,7 @@ impl WaitingRoomClient {
                 party_sizes: batch.iter().map(|(_, party)| (*party).into()).collect(),
                 ..Default::default()
             };
-            let call = self.0.call(request);
-            let reply = call.await?.map_err(give_up)?;
+            let reply = self.0.call(request).await?.map_err(give_up)?;
             // A refusal's `again` says whether it may be retried, and `at` is the visitor's index in the batch.
             if let Some(refusal) = reply.refused.iter().find(|refusal| !refusal.again) {
                 return Err(GaveUp::Status(refusal.reason.clone()));
@@ -75,8 +73,7 @@ impl WaitingRoomClient {
         for batch in visitors.chunks(BATCH) {
             let request =
                 pb::StatusManyRequest { linearizable: false, event_id, visitors: batch.iter().map(bytes).collect() };
-            let call = self.0.call(request);
-            places.extend(call.await?.map_err(give_up)?.places);
+            places.extend(self.0.call(request).await?.map_err(give_up)?.places);
         }
         Ok(places)
     }
@@ -84,8 +81,7 @@ impl WaitingRoomClient {
     /// Claims an admitted visitor's pass.
     pub async fn claim(&self, event_id: u64, visitor: &Id) -> Result<Result<Pass, Rejected>, GaveUp> {
         let request = pb::ClaimRequest { event_id, visitor: bytes(visitor) };
-        let call = self.0.call(request);
-        Ok(call.await?.map(|reply| Pass {
+        Ok(self.0.call(request).await?.map(|reply| Pass {
             text: reply.pass_token,
             ends_ms: reply.ends_ms,
             tickets_left: reply.tickets_left,
@@ -95,8 +91,4 @@ impl WaitingRoomClient {
 
 fn give_up(rejection: Rejected) -> GaveUp {
     GaveUp::Status(format!("{rejection:?}"))
-}
-
-fn bytes(id: &Id) -> Bytes {
-    Bytes::copy_from_slice(id)
 }

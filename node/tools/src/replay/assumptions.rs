@@ -95,7 +95,7 @@ impl List<'_> {
              real sale. After that, or with a different admission rate, it is simulated \
              for a cluster that is not overloaded",
             |scenario| {
-                let start = duration(scenario.guesses.steered_from_ms?);
+                let start = duration(scenario.guesses.simulated_from_ms?);
                 Some(format!("from {start} on"))
             },
         );

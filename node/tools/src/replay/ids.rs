@@ -1,6 +1,4 @@
 //! Extracts hold and order IDs from commands, and builds internal requests.
-//!
-//! `Command::Service` wraps further commands, such as refunds, exchanges and season tickets.
 
 use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::command::{Command, Request, Service};
@@ -15,7 +13,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
         | Command::StartPayment { hold, .. } => Some(*hold),
         Command::ChangeHold(change) => Some(change.hold),
         Command::Service(service) => match &**service {
-            Service::MakeDeal { ask: args } if args.deal.has_hold() => Some(args.hold),
+            Service::MakeDeal { params: args } if args.deal.has_hold() => Some(args.hold),
             Service::BuySeason { hold, .. } | Service::PaySeason { hold, .. } => Some(*hold),
             Service::PayBasket { event, basket, .. } => Some(basket.parts.iter().find(|it| it.event == *event)?.hold),
             _ => None,
@@ -36,10 +34,10 @@ pub(crate) fn order_of(command: &Command<'_>) -> Option<OrderId> {
         | Command::ClosePayment { order, .. }
         | Command::RefundCharge { order, .. } => Some(*order),
         Command::Service(service) => match &**service {
-            Service::MakeDeal { ask: args } => Some(args.order),
+            Service::MakeDeal { params: args } => Some(args.order),
             Service::PayBasket { basket, .. } => Some(basket.order),
-            Service::RefundAtCounter { ask: args } => Some(args.order),
-            Service::ExchangeAtCounter { ask: args } => Some(args.new_order),
+            Service::RefundAtCounter { params: args } => Some(args.order),
+            Service::ExchangeAtCounter { params: args } => Some(args.new_order),
             Service::RequestExchange { exchange, .. } => Some(exchange.trade_in.new_order),
             Service::StageExchange { exchange, .. } => Some(exchange.trade_in.new_order),
             Service::ReturnTickets { order, .. }
@@ -74,7 +72,7 @@ pub(crate) fn order_of(command: &Command<'_>) -> Option<OrderId> {
 
 /// Builds a request that has no partner and no idempotency key.
 pub(crate) fn internal_request(command: Command<'_>) -> Request<'_> {
-    Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(0), hash: 0, command }
+    Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey::NONE, hash: 0, command }
 }
 
 /// Builds the request that only advances a sale's clock.

@@ -20,7 +20,6 @@ pub struct Intentions {
     pub peak_per_minute: Option<u32>,
     /// The number of holds for which the shop chose the TTL.
     pub custom_ttl_holds: u64,
-    /// Extensions of holds.
     pub extensions: u64,
     /// The event sold out at some point and had no waiting room, so the log omits some people who wanted seats.
     pub lacks_demand: bool,

@@ -2,8 +2,7 @@
 //!
 //! A sale can *move* between groups, and each move has a number. The source *fences* the sale, so that commands have no
 //! effect. The target receives its state in *pieces*, of which the last has a digest, and *opens* it. The source then
-//! *discards* its copy. An aborted move *lifts* the fence instead. A log's *level* is the version of its commands and
-//! rules.
+//! *discards* its copy. An aborted move *lifts* the fence instead.
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
@@ -27,22 +26,28 @@ pub struct SaleLog {
     pub lines: Vec<Line>,
 }
 
+pub struct Plan {
+    pub venue: Venue,
+    /// The packed seat map.
+    pub layout: Bytes,
+}
+
 impl SaleLog {
-    /// Returns the venue and the packed seat map of the last revision, which have every seat that was ever sold.
-    pub(crate) fn last_plan(&self) -> (Venue, Bytes) {
+    /// Returns the last revision of the plan, which has every seat that was ever sold.
+    pub(crate) fn last_plan(&self) -> Plan {
         let mut scratch = Scratch::default();
         for line in self.lines.iter().rev() {
             if let Some(Command::Service(service)) = line.request(&mut scratch).map(|it| it.command)
                 && let Service::RevisePlan { revision } = &*service
             {
-                return (revision.venue.clone(), revision.layout.to_vec().into());
+                return Plan { venue: revision.venue.clone(), layout: revision.layout.to_vec().into() };
             }
         }
         let layout = match self.start.plan_version() {
             0 => self.layout.clone(),
             _ => self.start.extensions().plan.layout.to_vec().into(),
         };
-        (self.start.venue().clone(), layout)
+        Plan { venue: self.start.venue().clone(), layout }
     }
 }
 
@@ -155,7 +160,7 @@ impl Extractor {
             match part.body {
                 Some(Part::RaiseLevel(raise)) => {
                     self.level = self.level.max(level::from_proto(Some(&raise))?);
-                    self.push(0, Body::Level(self.level));
+                    self.push_level();
                 }
                 _ if part.sale_id != self.sale => {}
                 Some(Part::CreateSale(create)) => self.create(create),
@@ -204,7 +209,7 @@ impl Extractor {
             (Step::Open(_), None) if has_arrived => {
                 self.arrived = None;
                 self.begin(Origin::Move, number, 0);
-                self.push(0, Body::Level(self.level));
+                self.push_level();
             }
             (Step::Discard(_), None) if has_arrived => self.arrived = None,
             (Step::Fence(fence), Some(segment)) if segment.fenced_by == 0 && segment.arrived_by == fence.came_by => {
@@ -212,7 +217,7 @@ impl Extractor {
             }
             (Step::Lift(_), Some(segment)) if segment.fenced_by == number => {
                 segment.fenced_by = 0;
-                self.push(0, Body::Level(self.level));
+                self.push_level();
             }
             (Step::Discard(_), Some(segment)) if segment.fenced_by == number => self.is_here = false,
             _ => {}
@@ -246,6 +251,10 @@ impl Extractor {
 
     fn current(&mut self) -> Option<&mut Segment> {
         self.segments.last_mut().filter(|_| self.is_here)
+    }
+
+    fn push_level(&mut self) {
+        self.push(0, Body::Level(self.level));
     }
 
     /// Appends a line, unless the sale is fenced, in which case commands have no effect.

@@ -51,7 +51,7 @@ pub fn play(log: &SaleLog) -> anyhow::Result<RealSale> {
     };
     let mut scratch = Scratch::default();
     for (number, line) in log.lines.iter().enumerate() {
-        // A level is a version of the rules for applying the log. It must change at the same line as in the real sale.
+        // The log level must change at the same line as in the real sale.
         if let Body::Level(level) = line.body {
             reader.sale.raise_level(level);
             reader.add_action(number, Action::Command { moved_seats: false });
@@ -118,11 +118,10 @@ impl Reader {
         let by_order = || order_of(&request.command).and_then(|order| self.orders.get(&order));
         let purchase = by_hold.or_else(by_order).copied();
         match (outcome, purchase) {
-            (Outcome::Done(_), Some(purchase)) => self.note_step(line, purchase, &request.command, true),
             (Outcome::Done(done), None) => self.note_other(line, request, done.seats.seats() > 0),
-            // With a longer hold TTL, this command would have succeeded.
-            (Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold), Some(purchase)) => {
-                self.note_step(line, purchase, &request.command, false);
+            // With a longer hold TTL, the rejected commands would have succeeded too.
+            (Outcome::Done(_) | Outcome::Rejected(Rejection::HoldExpired | Rejection::UnknownHold), Some(purchase)) => {
+                self.note_step(line, purchase, &request.command, outcome);
             }
             (Outcome::Rejected(_), _) => {}
         }
@@ -206,8 +205,8 @@ impl Reader {
         let time = self.time(line);
         let purchase = self.current_purchase(time, person, place.token.is_none());
         self.intent.purchases[purchase].tries.push(time);
-        let (sale, tally) = (&self.sale, &mut self.tally);
-        tally.on_request(sale, person, request.channel, false, place.hold, outcome);
+        let is_assumed = false;
+        self.tally.on_request(&self.sale, person, request.channel, is_assumed, place.hold, outcome);
         if let Outcome::Done(done) = outcome {
             self.intent.custom_ttl_holds += u64::from(place.ttl_ms != 0);
             self.holds.insert(place.hold, purchase);
@@ -243,13 +242,13 @@ impl Reader {
         purchase
     }
 
-    /// Records a later command for a purchase's hold. `is_done` is false if it was rejected because the hold was gone.
-    fn note_step(&mut self, line: usize, purchase: usize, command: &Command<'_>, is_done: bool) {
+    /// Records a later command for a purchase's hold.
+    fn note_step(&mut self, line: usize, purchase: usize, command: &Command<'_>, outcome: &Outcome) {
         let time = self.time(line);
         let Some(grant) = &mut self.intent.purchases[purchase].grant else {
             return;
         };
-        let order = order_of(command).filter(|_| is_done);
+        let order = order_of(command).filter(|_| matches!(outcome, Outcome::Done(_)));
         let payment = order.and_then(|order| self.sale.payment(order));
         let step = match command {
             Command::ConfirmHold { .. } => Step::Confirm,
@@ -360,8 +359,7 @@ fn pins_season(sale: &Sale, service: &Service) -> bool {
 }
 
 fn is_season(service: &Service) -> bool {
-    use Service::{BuySeason, PaySeason};
-    matches!(service, BuySeason { .. } | PaySeason { .. }) || matches!(service, Service::PayBasket { .. })
+    matches!(service, Service::BuySeason { .. } | Service::PaySeason { .. } | Service::PayBasket { .. })
 }
 
 /// Returns the highest admission rate in any window of `PEAK_MS`. `admissions` are sorted times.

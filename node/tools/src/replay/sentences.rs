@@ -21,10 +21,8 @@ pub fn summary(study: &Study, number: usize) -> Vec<String> {
         study,
         real,
         scenario: &scenario.result.metrics,
-        // `steered_from_ms` is set if the scenario simulated admission instead of following the log.
-        model: baseline.filter(|_| scenario.guesses.steered_from_ms.is_some()),
+        model: baseline.filter(|_| scenario.guesses.simulated_from_ms.is_some()),
     };
-    // `lacks_demand` means that the log omits some people who wanted seats.
     let mut lines = if study.lacks_demand && pair.scenario.all.seats_sold < real.all.seats_sold {
         pair.lower_bound()
     } else {
@@ -62,11 +60,11 @@ fn real_summary(study: &Study, real: &Metrics) -> Vec<String> {
     let mut lines = Vec::new();
     lines.extend((real.sold_99_percent_ms).map(|ms| format!("It sold out after {}.", duration(ms))));
     lines.push(format!("{} of {} were sold{revenue}.", format_count(sold), count(all, "seat")));
-    lines.push(format!("{} of {} expired.", format_count(real.holds_lapsed), count(real.holds, "hold")));
+    lines.push(format!("{} of {} expired.", format_count(real.holds_expired), count(real.holds, "hold")));
     if let Some(ms) = real.all.wait_median_ms.filter(|_| real.visitors > 0) {
         lines.push(format!(
             "{} of {} were admitted, half of them within {}.",
-            format_count(real.let_in),
+            format_count(real.admitted),
             count(real.visitors, "visitor"),
             duration(ms)
         ));
@@ -239,7 +237,7 @@ impl Comparison<'_> {
             }));
         };
         add(|it| it.too_late_to_pay, "buyer", "missed the payment deadline");
-        add(|it| it.holds_lapsed, "hold", "expired");
+        add(|it| it.holds_expired, "hold", "expired");
         let by_allotment = |it: &Metrics| it.turned_away_by_allotment;
         add(by_allotment, "buyer", "been turned away by a channel allocation");
         let by_prices = |it: &Metrics| it.turned_away_by_price_list;

@@ -228,7 +228,7 @@ fn read_prices(file: &Path) -> anyhow::Result<String> {
 }
 
 fn resolve_prices(text: &str, source: &Source, real: &RealSale) -> anyhow::Result<Arc<PriceList>> {
-    let (_, map) = onsale_plan::layout_from_bytes(&source.log.last_plan().1)?;
+    let (_, map) = onsale_plan::layout_from_bytes(&source.log.last_plan().layout)?;
     let list = price_list::read(text)
         .and_then(|parsed| price_list::for_event(&parsed, &map, source.event.starts_at_ms))
         .map_err(|problem| anyhow!(problem.detail))?;

@@ -124,7 +124,7 @@ impl Study {
             self.scenarios.push(scenario);
         }
         // If any scenario simulated admission instead of following the log, measure the error that this alone causes.
-        if (self.scenarios.iter()).any(|scenario| scenario.guesses.steered_from_ms.is_some()) {
+        if (self.scenarios.iter()).any(|scenario| scenario.guesses.simulated_from_ms.is_some()) {
             let baseline = what_if::play(&inputs, &unchanged, Admission::Simulated)?;
             self.baseline = Some(baseline.result.metrics);
         }

@@ -33,7 +33,7 @@ pub fn rows(study: &Study) -> Vec<Row> {
     table.time("Sold out (99 %) after", Main, |it| it.sold_99_percent_ms);
     table.time("Last seat sold after", Main, |it| it.sold_out_ms);
     table.count("Holds", |it| it.holds);
-    table.count("Holds expired", |it| it.holds_lapsed);
+    table.count("Holds expired", |it| it.holds_expired);
     table.detail("payment was too late", |it| it.too_late_to_pay);
     table.count("Buyers turned away", |it| it.all.turned_away);
     table.detail("assumed", |it| it.all.turned_away_assumed);
@@ -41,8 +41,8 @@ pub fn rows(study: &Study) -> Vec<Row> {
     table.detail("by the price list", |it| it.turned_away_by_price_list);
     table.detail("by a pause or a limit", |it| it.turned_away_otherwise);
     if table.any(|it| it.visitors > 0) {
-        table.count("Visitors admitted", |it| it.let_in);
-        table.count("Visitors never admitted", |it| it.visitors - it.let_in);
+        table.count("Visitors admitted", |it| it.admitted);
+        table.count("Visitors never admitted", |it| it.visitors - it.admitted);
     }
     table.time("Wait, median", Main, |it| it.all.wait_median_ms);
     table.time("Wait, 90th percentile", Main, |it| it.all.wait_p90_ms);

@@ -35,8 +35,8 @@ pub struct Metrics {
     pub sold_99_percent_ms: Option<u64>,
     pub sold_out_ms: Option<u64>,
     pub holds: u64,
-    /// Holds that expired.
-    pub holds_lapsed: u64,
+    #[serde(rename = "holds_lapsed")]
+    pub holds_expired: u64,
     /// Holds that expired although their buyers tried to pay.
     pub too_late_to_pay: u64,
     pub turned_away_by_allotment: u64,
@@ -45,8 +45,8 @@ pub struct Metrics {
     /// from shops' mistakes.
     pub turned_away_otherwise: u64,
     pub visitors: u64,
-    /// The number of visitors admitted.
-    pub let_in: u64,
+    #[serde(rename = "let_in")]
+    pub admitted: u64,
     pub channels: BTreeMap<u16, ChannelMetrics>,
 }
 
@@ -167,7 +167,7 @@ impl Tally {
                     self.opened_ms.get_or_insert(planned.min(change.at_ms));
                 }
                 Fact::HoldExpired { hold, .. } => {
-                    self.metrics.holds_lapsed += 1;
+                    self.metrics.holds_expired += 1;
                     self.holds.entry(hold).or_default().has_expired = true;
                 }
                 Fact::OrderPlaced { hold, .. } => {
@@ -206,7 +206,7 @@ impl Tally {
     }
 
     pub(crate) fn on_admit(&mut self, person: usize, now_ms: u64) {
-        self.metrics.let_in += 1;
+        self.metrics.admitted += 1;
         let state = *self.person(person);
         let since_ms = state.arrived_ms.max(self.opened_ms).unwrap_or(now_ms);
         self.waits.push((state.channel, now_ms - since_ms));
@@ -321,11 +321,11 @@ impl Tally {
 
     fn count_waits(&mut self) {
         let set_waits = |metrics: &mut ChannelMetrics, sorted: &[(ChannelId, u64)]| {
-            let at = |percent: usize| sorted.get(sorted.len() * percent / 100).map(|wait| wait.1);
+            let at = |percent: usize| sorted.get(sorted.len() * percent / 100).map(|(_, wait_ms)| *wait_ms);
             (metrics.wait_median_ms, metrics.wait_p90_ms) = (at(50), at(90));
         };
         self.waits.sort_unstable();
-        for waits in self.waits.chunk_by(|wait, next| wait.0 == next.0) {
+        for waits in self.waits.chunk_by(|(channel, _), (next, _)| channel == next) {
             let [_, metrics] = self.metrics.total_and_channel(waits[0].0);
             set_waits(metrics, waits);
         }

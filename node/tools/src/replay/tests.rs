@@ -50,7 +50,7 @@ fn unchanged_model_reproduces_the_real_sale() {
         let logged = &real.result.metrics;
         assert_eq!(logged.all.seats_sold, u64::from(fixture.sale.counts().sold));
         assert_eq!(logged.all.money, fixture.sale.image().earnings().total);
-        assert!(logged.holds_lapsed > 0 && logged.sold_90_percent_ms.is_some(), "seed {seed}");
+        assert!(logged.holds_expired > 0 && logged.sold_90_percent_ms.is_some(), "seed {seed}");
 
         let inputs = Inputs { log: &source.log, intent: &real.intentions, stand_ins: StandIns::new(&real.intentions) };
         let unchanged = Settings::default();
@@ -61,7 +61,7 @@ fn unchanged_model_reproduces_the_real_sale() {
             assert_eq!(run.result.metrics.logged(), *logged, "seed {seed}");
             assert_eq!(run.result.sold, real.result.sold, "seed {seed}");
             // Admission never switched from the log to the simulated controller.
-            assert_eq!(run.guesses.steered_from_ms, None, "seed {seed}");
+            assert_eq!(run.guesses.simulated_from_ms, None, "seed {seed}");
         }
         unlogged += fixture.unlogged;
     }
@@ -96,7 +96,7 @@ fn prediction_is_close_to_a_real_run_with_the_same_buyers() {
         let compared: [(&str, Metric); 5] = [
             ("seats", |it| it.all.seats_sold),
             ("90 % sold", |it| it.sold_90_percent_ms.unwrap_or(0)),
-            ("lapsed", |it| it.holds_lapsed),
+            ("lapsed", |it| it.holds_expired),
             ("too late", |it| it.too_late_to_pay),
             ("wait", |it| it.all.wait_median_ms.unwrap_or(0)),
         ];

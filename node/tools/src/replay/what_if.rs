@@ -80,7 +80,8 @@ pub struct Guesses {
     /// Recorded blocks, leases and exchanges that are rejected in the scenario.
     pub commands_refused: u64,
     /// The time from which admission was simulated, in milliseconds after the opening.
-    pub steered_from_ms: Option<u64>,
+    #[serde(rename = "steered_from_ms")]
+    pub simulated_from_ms: Option<u64>,
     /// The operator stopped the real sale because it had sold out, and the scenario skipped that.
     pub stayed_open: bool,
     /// Seats that were free at the end, if the operator had closed or paused the sale.

@@ -154,8 +154,7 @@ pub(crate) async fn set_switches(
     if let Err(error) = authenticate(&request, &sandbox) {
         return error;
     }
-    // `fault` returns the name of a probability that is out of range.
-    if let Some(name) = switches.fault() {
+    if let Some(name) = switches.out_of_range() {
         let detail = format!("{name} must be between 0 and 1");
         return HttpResponse::BadRequest().json(json!({ "detail": detail }));
     }

@@ -1,7 +1,6 @@
 //! The sandbox provider's in-memory ledger: each payment's charges, refunds and disputes.
 
 use std::collections::HashMap;
-use std::fmt::Write as _;
 
 use onsale_payments::sandbox::{
     ChangesPage, ChangesQuery, Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest,
@@ -101,8 +100,7 @@ impl Ledger {
                 currency: link.currency.clone(),
                 ..Charge::default()
             };
-            let amount = charge.amount;
-            self.rows.add("charge", &link.payment, &charge, amount, 0);
+            self.rows.add("charge", &link.payment, &charge, charge.amount, 0);
             status.charges.push(charge);
         }
         status.is_open = false;
@@ -266,8 +264,7 @@ struct Rows {
 impl Rows {
     fn add(&mut self, kind: &str, payment: &str, charge: &Charge, amount: i64, fee: i64) {
         let (Charge { id, currency, .. }, at_ms) = (charge, super::now_s() * 1_000);
-        // Writing to a string does not fail.
-        let _ = writeln!(self.csv, "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}");
+        self.csv += &format!("{at_ms},{kind},{payment},{id},{amount},{currency},{fee}\n");
         self.payments.push((at_ms / 1_000, payment.to_owned()));
     }
 }

@@ -22,8 +22,8 @@ pub struct Switches {
 }
 
 impl Switches {
-    /// Returns the name of a probability that is out of range, if there is one.
-    pub fn fault(&self) -> Option<&'static str> {
+    /// Returns the name of a probability that is out of range.
+    pub fn out_of_range(&self) -> Option<&'static str> {
         let shares = [
             ("misbehave", self.misbehave),
             ("short", self.short),

@@ -60,7 +60,7 @@ pub struct Webhooks {
     targets: Vec<Target>,
     secret: Vec<u8>,
     queue: Semaphore,
-    permits: Semaphore,
+    connections: Semaphore,
     /// Idle connections, each with the index of its target.
     idle: Mutex<Vec<(usize, Connection)>>,
 }
@@ -71,7 +71,7 @@ impl Webhooks {
             targets,
             secret,
             queue: Semaphore::new(QUEUE),
-            permits: Semaphore::new(CONNECTIONS),
+            connections: Semaphore::new(CONNECTIONS),
             idle: Mutex::default(),
         })
     }
@@ -108,7 +108,7 @@ impl Webhooks {
 
     /// Tries an idle connection, and then a new one to each node. Returns whether a node accepted the webhook.
     async fn try_each_node(&self, id: &str, body: &str) -> bool {
-        let _permit = self.permits.acquire().await;
+        let _permit = self.connections.acquire().await;
         let (idle_target, mut idle_connection) = self.idle().pop().unzip();
         for step in 0..=self.targets.len() {
             let at = (idle_target.unwrap_or(1) + step) % self.targets.len();

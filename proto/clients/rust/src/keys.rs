@@ -13,10 +13,12 @@ use crate::lock;
 
 /// The precision of the `date` header. A local clock that agrees within this much is more precise, and is kept.
 const SECOND_MS: u64 = 1000;
+/// The bits after the timestamp that order the keys of one millisecond.
+const COUNTER_BITS: u32 = 12;
 
 pub struct Keys {
     random: Mutex<StdRng>,
-    /// The timestamp and the 12-bit counter of the last key. Nodes store increasing IDs more cheaply.
+    /// The timestamp and the counter of the last key. Nodes store increasing IDs more cheaply.
     last: AtomicU64,
     start: Instant,
     /// The cluster's time at `start`.
@@ -36,14 +38,14 @@ impl Keys {
     }
 
     pub fn generate(&self, now: Instant) -> Bytes {
-        let first = self.time_ms(now) << 12;
+        let first = self.time_ms(now) << COUNTER_BITS;
         let mut random = lock(&self.random);
         // The counter restarts each millisecond, and when the clock was corrected backwards.
         let next = self.last.load(Ordering::Relaxed) + 1;
-        let sequence = if (first..first + (SECOND_MS << 12)).contains(&next) { next } else { first };
+        let sequence = if (first..first + (SECOND_MS << COUNTER_BITS)).contains(&next) { next } else { first };
         self.last.store(sequence, Ordering::Relaxed);
         // 0x7000 is the UUID's version, and the top two bits of `low` are its variant.
-        let high = (sequence >> 12) << 16 | 0x7000 | (sequence & 0xfff);
+        let high = (sequence >> COUNTER_BITS) << 16 | 0x7000 | (sequence & 0xfff);
         let low = random.next_u64() >> 2 | 1 << 63;
         drop(random);
         Bytes::from_owner((u128::from(high) << 64 | u128::from(low)).to_be_bytes())

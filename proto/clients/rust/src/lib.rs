@@ -5,9 +5,8 @@
 #![doc = include_str!("../examples/sale.rs")]
 //! ```
 
-// builder ─► client ─► retry ─► nodes ─► session ─► transport      one attempt goes from left to right
-//   │        sales      keys              packed
-//  dial      feed       error   leaders   multiplex
+// A call passes from `client`, `sales` or `feed` to `retry`, which chooses one of the `nodes` for each attempt. The
+// attempt is batched by `session` or `multiplex`, or sent alone by `transport`.
 
 #![forbid(unsafe_code)]
 

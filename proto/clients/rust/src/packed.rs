@@ -18,6 +18,11 @@ const CONFIRM_HOLD: u8 = 4;
 const CANCEL_ORDER: u8 = 5;
 const PLACE_HOLD_WITH_PASS: u8 = 6;
 
+// The statuses of a result.
+const DONE: u8 = 0;
+const REJECTED: u8 = 1;
+const FAILED: u8 = 2;
+
 const LINE_SEATS: u8 = 1;
 const LINE_BEST: u8 = 2;
 const LINE_GENERAL: u8 = 3;
@@ -59,7 +64,7 @@ pub fn read(results: &mut &[u8]) -> Option<(u32, Outcome)> {
         first: run.get_u32_le(),
     };
     let outcome = match status {
-        0 => {
+        DONE => {
             let deadline_ms = result.try_get_u64_le().ok()?;
             let runs = usize::from(result.try_get_u16_le().ok()?);
             Outcome::Done(SessionDone {
@@ -71,8 +76,8 @@ pub fn read(results: &mut &[u8]) -> Option<(u32, Outcome)> {
             })
         }
         // Only nodes before release 0.4 send this client a packed rejection. A unary call then fetches its details.
-        1 => Outcome::Rejected(SessionRejected::default()),
-        2 => Outcome::Failed(SessionFailed {
+        REJECTED => Outcome::Rejected(SessionRejected::default()),
+        FAILED => Outcome::Failed(SessionFailed {
             reason: result.try_get_u16_le().ok()?.into(),
             retry_after_ms: result.try_get_u32_le().ok()?,
             ..SessionFailed::default()

@@ -24,7 +24,7 @@ const ATTEMPT_MIN: Duration = Duration::from_millis(100);
 /// How often a generated key is replaced after the event has refused its timestamp.
 const NEW_KEYS_MAX: u32 = 3;
 
-/// Counts what a client and its clones have met.
+/// Counters of a client and its clones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stats {
@@ -155,14 +155,15 @@ impl Retrier {
         loop {
             let (choice, until) = self.plan(&mut call, Instant::now());
             let watchdog = &self.nodes.all[choice.index].watchdog;
-            let status = match tokio::select! {
+            let answer = tokio::select! {
                 biased;
                 result = timeout_at(until, send(choice.index)) => result.ok(),
                 () = watchdog.until_silent(), if !call.has_met_silence => {
                     call.has_met_silence = true;
                     None
                 }
-            } {
+            };
+            let status = match answer {
                 Some(Ok(response)) => {
                     self.nodes.observe(choice, None);
                     return Ok(response);
@@ -180,7 +181,7 @@ impl Retrier {
     /// Chooses the node and the end of the next attempt.
     fn plan(&self, call: &mut Call, now: Instant) -> (Choice, Instant) {
         // These rpcs wait for outside systems, or visit many events.
-        let least = Duration::from_secs(match call.method {
+        let limit_min = Duration::from_secs(match call.method {
             rpc::TEST_WEBHOOK => 15,
             rpc::ERASE_SUBJECT | rpc::EXPORT_SUBJECT | rpc::GET_STATEMENT | rpc::SEND_LINK => 6,
             // A healthy node waits up to five seconds for a group before it sends the first page.
@@ -189,7 +190,7 @@ impl Retrier {
         });
         // If every node has timed out, the call itself may be slow, so it gets more time.
         let rounds = (call.timeouts / self.nodes.all.len()).min(4);
-        let limit = least.max(self.attempt_timeout * (1u32 << rounds));
+        let limit = limit_min.max(self.attempt_timeout * (1u32 << rounds));
         call.late_at = now + limit * 3 / 4;
         let leader = call.multiplexed_for.and_then(|id| self.nodes.leader(id));
         let is_sticky = call.is_batched || !self.is_round_robin;
@@ -268,7 +269,7 @@ impl Retrier {
         }
         let error = Error::new(failure, may_have_effect);
 
-        // A transfer takes much less time than the election that the advice allows for.
+        // The node's advised delay allows for an election, but a leadership transfer takes much less time.
         let may_be_transfer = self.is_multiplexing && error.reason == "NO_LEADER" && call.backoff < BACKOFF_MAX;
         // A failing node's advice does not apply to a healthy one.
         let advised =

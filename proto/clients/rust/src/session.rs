@@ -100,6 +100,7 @@ impl Session {
         answer.await.unwrap_or_else(|_| Err(closed()))
     }
 
+    /// Returns `None` if the call must be sent as a unary call.
     fn enqueue(self: &Arc<Self>, call: &dyn Batchable, until: Instant) -> Option<oneshot::Receiver<Answer>> {
         let (caller, answer) = oneshot::channel();
         let mut guard = lock(&self.state);
@@ -113,17 +114,19 @@ impl Session {
         let batch = state.unsent.back_mut()?;
         let call_id = state.free_ids.last().copied().unwrap_or(state.calls.len() as u32);
         if !packed::write(call, call_id, &mut batch.packed) {
-            let call = Some(call.nested());
-            let call = SessionCall { call_id, call };
-            batch.nested_bytes += Some(call.encoded_len()).filter(|len| *len <= MESSAGE_BYTES)?;
+            let call = SessionCall { call_id, call: Some(call.nested()) };
+            let bytes = call.encoded_len();
+            if bytes > MESSAGE_BYTES {
+                return None;
+            }
+            batch.nested_bytes += bytes;
             batch.nested.push(call);
         }
         batch.count += 1;
         if state.free_ids.pop().is_none() {
             state.calls.push(None);
         }
-        let caller = Some(caller);
-        state.calls[call_id as usize] = Some(Pending { caller, until });
+        state.calls[call_id as usize] = Some(Pending { caller: Some(caller), until });
         if batch.count == 1 {
             let is_new = state.writer.is_none();
             state.refused_until = None;

@@ -44,7 +44,7 @@ pub struct Refund {
     /// The log time at which a partial refund got its number, which some providers need to identify it. 0 for a full
     /// refund.
     pub numbered_ms: u64,
-    /// Its end among the charge's `repayments`, or 0 if there were none.
+    /// The end of its `Span` in the charge's `repayments`, or 0 if there were none.
     pub until: i64,
 }
 
@@ -338,7 +338,7 @@ impl Payments {
             Some(index) => {
                 self.update_charge(order, index, |charge| {
                     charge.disposition = ChargeDisposition::Owed;
-                    charge.offset_owed(true, at_ms);
+                    charge.offset_any_owed(at_ms);
                 });
                 Ok(())
             }

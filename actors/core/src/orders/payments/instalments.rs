@@ -1,4 +1,4 @@
-//! The parts of a bank transfer that have arrived before the rest.
+//! Finds *instalments*: bank transfers that pay only a part of an order's price, while the rest is still awaited.
 
 use crate::orders::payments::{ChargeDisposition, ChargeName, Money, Payment};
 use crate::price::ShortString;
@@ -24,7 +24,7 @@ impl Payment {
         Some((name, charge.money))
     }
 
-    /// Works like `instalments` for an expired hold. They are owed back, but count again until any of that is paid.
+    /// Works like `instalments` for an expired hold. They are owed back, but still count until their refund begins.
     pub fn late_instalments(&self) -> Option<(ChargeName, Money)> {
         self.lapsed.as_ref()?;
         let owed = || {

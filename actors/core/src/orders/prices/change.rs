@@ -53,7 +53,7 @@ impl Prices {
 
     /// Undoes `release`.
     pub fn undo_release(&mut self, hold: HoldId, price: Arc<Price>, buyer: Buyer) {
-        self.count(&price, Some(buyer), true);
+        self.add_usage(&price, Some(buyer));
         self.hold_prices.insert(hold.0, price);
     }
 

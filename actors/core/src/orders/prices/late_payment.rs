@@ -3,7 +3,7 @@
 //! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `planted(..)` enables a deliberate
 //! bug for mutation tests, and is always false in production.
 
-use super::usage::amount;
+use super::usage::total_discount;
 use super::{NewPrice, Prices};
 use crate::bugs::{Bug, planted};
 use crate::ids::HoldId;
@@ -18,16 +18,16 @@ impl Prices {
         let list = &self.list(price.version)?.list;
         let rules = list.terms.rules();
         let mut by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
-        let is_available = by_rule.all(|off| {
-            let rule = off.first().map_or(usize::MAX, |off| usize::from(off.rule));
-            let Some((stock, rule)) = stock.get(rule).zip(rules.get(rule)) else {
+        let is_available = by_rule.all(|discounts| {
+            let index = discounts.first().map_or(usize::MAX, |it| usize::from(it.rule));
+            let Some((stock, rule)) = stock.get(index).zip(rules.get(index)) else {
                 return false;
             };
             let in_tier = match rule.kind {
-                Kind::First { until_sold, .. } => stock.sold.saturating_add(off.len() as u32) <= until_sold,
+                Kind::First { until_sold, .. } => stock.sold.saturating_add(discounts.len() as u32) <= until_sold,
                 _ => true,
             };
-            let has_budget = stock.budget.is_none_or(|budget| amount(off) <= budget);
+            let has_budget = stock.budget.is_none_or(|budget| total_discount(discounts) <= budget);
             in_tier && has_budget && !stock.is_at_buyer_limit
         });
         let codes = self.codes.enter_again(list, &price.codes)?;

@@ -1,16 +1,17 @@
 //! Reprices an order after some of its tickets are returned or exchanged, and updates the usage of its discounts.
 //!
-//! A rule *reopens* if the discounts of returned tickets become available to other buyers.
+//! A returned ticket's discount goes back to its rule's budget and limits only if the rule has `Limits::reopens`.
+//! Otherwise it stays counted, as a `Forfeit`.
 
 use std::sync::Arc;
 
-use super::usage::amount;
+use super::usage::total_discount;
 use super::{NewPrice, Prices};
 use crate::ids::{ChannelId, HoldId};
 use crate::price::{AppliedDiscount, Price, PriceLocation};
 use crate::seating::{Buyer, SoldNumber};
 
-/// Discount usage of returned tickets that stays counted, because the rule does not reopen after a return.
+/// The usage of a discount rule that stays counted although its tickets were returned.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Forfeit {
     pub rule: String,
@@ -39,70 +40,73 @@ impl Prices {
     }
 
     /// Replaces an order's price with that of its remaining tickets.
-    pub fn shrink(&mut self, sold: SoldNumber, mut rest: Price, buyer: Buyer) {
-        self.settle_codes(&mut rest, self.order_price(sold).map(Arc::as_ref));
-        let Some(slot) = self.order_prices.get_mut(sold) else {
+    pub fn shrink(&mut self, sold: SoldNumber, mut remaining: Price, buyer: Buyer) {
+        self.settle_codes(&mut remaining, self.order_price(sold).map(Arc::as_ref));
+        let Some(stored) = self.order_prices.get_mut(sold) else {
             return;
         };
         // Keep `origin`, which links the orders that share one purchase's discounts.
-        let rest = Arc::new(Price { origin: slot.origin, ..rest });
-        let before = core::mem::replace(slot, Arc::clone(&rest));
-        // Subtract the old price's discounts from the usage totals, and add those of the new one.
-        self.count(&before, Some(buyer), false);
-        self.count(&rest, Some(buyer), true);
-        let Some(stored) = self.list(rest.version).cloned() else {
+        let new = Arc::new(Price { origin: stored.origin, ..remaining });
+        let old = core::mem::replace(stored, Arc::clone(&new));
+        self.remove_usage(&old, Some(buyer));
+        self.add_usage(&new, Some(buyer));
+        self.forfeit_lost_discounts(&old, &new);
+    }
+
+    /// Counts the discounts that only the `old` price has as forfeits, unless their rules reopen.
+    fn forfeit_lost_discounts(&mut self, old: &Price, new: &Price) {
+        let Some(stored) = self.list(new.version).cloned() else {
             return;
         };
-        // The recount has released the returned tickets' discounts. Count them again for the rules that do not reopen.
         for (rule, limits) in (0_u8..).zip(&stored.list.limits) {
-            let discounts = |price: &Price| -> Vec<AppliedDiscount> {
-                Vec::from_iter(price.discounts.iter().filter(|off| off.rule == rule).copied())
+            let discounts_of_rule = |price: &Price| -> Vec<AppliedDiscount> {
+                price.discounts.iter().filter(|discount| discount.rule == rule).copied().collect()
             };
-            let (old, new) = (discounts(&before), discounts(&rest));
-            if !limits.reopens && !old.is_empty() {
-                // The order's use is forfeited only if neither it nor a related order still has the discount.
-                let mut usage = self.usage.iter().filter(|usage| usage.is_for(&limits.id));
-                let is_counted = !new.is_empty() || usage.any(|usage| usage.is_shared_by(rest.origin));
-                self.forfeit(Forfeit {
-                    rule: limits.id.clone(),
-                    tickets: old.len().saturating_sub(new.len()) as u32,
-                    amount: amount(&old).saturating_sub(amount(&new)).max(0),
-                    orders: (!is_counted).into(),
-                });
+            let (before, after) = (discounts_of_rule(old), discounts_of_rule(new));
+            if limits.reopens || before.is_empty() {
+                continue;
             }
+            // The order still counts as a use while it, or another order of the same purchase, has the discount.
+            let is_still_used = !after.is_empty()
+                || self.usage.iter().any(|usage| usage.is_for(&limits.id) && usage.counts_origin(new.origin));
+            self.forfeit(Forfeit {
+                rule: limits.id.clone(),
+                tickets: before.len().saturating_sub(after.len()) as u32,
+                amount: total_discount(&before).saturating_sub(total_discount(&after)).max(0),
+                orders: if is_still_used { 0 } else { 1 },
+            });
         }
     }
 
     /// Links an order to the new order that takes over some of its tickets, by copying the origin of `new_price`.
     /// `leaving` has the section of each ticket that moves, and `None` for the others. Discounts that move along and do
     /// not reopen are removed from the old order now, or they would be counted twice.
-    pub fn share(&mut self, sold: SoldNumber, leaving: &[Option<u16>], new_price: &Price, buyer: Buyer) {
+    pub fn link_to_successor(&mut self, sold: SoldNumber, leaving: &[Option<u16>], new_price: &Price, buyer: Buyer) {
         let Some((before, stored)) = self.order_price(sold).cloned().zip(self.list(new_price.version)) else {
             return;
         };
         let mut after = Price { origin: new_price.origin, ..Price::clone(&before) };
-        after.discounts.retain(|off| {
-            let section = leaving.get(usize::from(off.ticket));
-            let limits = stored.list.limits.get(usize::from(off.rule));
-            let inherited = new_price.discounts.binary_search_by_key(&off.rule, |off| off.rule);
-            let ticket_stays = section.is_none_or(Option::is_none);
-            ticket_stays || limits.is_none_or(|limits| limits.reopens) || inherited.is_err()
+        after.discounts.retain(|discount| {
+            let ticket_stays = leaving.get(usize::from(discount.ticket)).is_none_or(Option::is_none);
+            let reopens = stored.list.limits.get(usize::from(discount.rule)).is_none_or(|limits| limits.reopens);
+            let is_inherited = new_price.discounts.binary_search_by_key(&discount.rule, |it| it.rule).is_ok();
+            ticket_stays || reopens || !is_inherited
         });
-        self.count(&before, Some(buyer), false);
-        self.count(&after, Some(buyer), true);
+        self.remove_usage(&before, Some(buyer));
+        self.add_usage(&after, Some(buyer));
         if let Some(price) = self.order_prices.get_mut(sold) {
             *price = Arc::new(after);
         }
     }
 
-    pub fn forfeit(&mut self, more: Forfeit) {
-        self.usage.iter_mut().for_each(|usage| usage.add_forfeit(&more));
-        match self.forfeits.iter_mut().find(|it| it.rule == more.rule) {
-            None => self.forfeits.push(more),
+    pub fn forfeit(&mut self, forfeit: Forfeit) {
+        self.usage.iter_mut().for_each(|usage| usage.add_forfeit(&forfeit));
+        match self.forfeits.iter_mut().find(|it| it.rule == forfeit.rule) {
+            None => self.forfeits.push(forfeit),
             Some(stored) => {
-                stored.tickets = stored.tickets.saturating_add(more.tickets);
-                stored.amount = stored.amount.saturating_add(more.amount);
-                stored.orders = stored.orders.saturating_add(more.orders);
+                stored.tickets = stored.tickets.saturating_add(forfeit.tickets);
+                stored.amount = stored.amount.saturating_add(forfeit.amount);
+                stored.orders = stored.orders.saturating_add(forfeit.orders);
             }
         }
     }

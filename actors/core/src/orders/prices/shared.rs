@@ -1,4 +1,6 @@
-//! Measures an event's use of shared offers, and notes what each command changes. See `shared_codes`.
+//! Counts an event's use of *shared offers*: promo codes whose limits span several events of an organiser.
+//!
+//! It also notes what each command changes, for `onsale_domain::promotions::shared_codes` to report.
 
 use std::sync::Arc;
 
@@ -19,7 +21,9 @@ pub(super) struct SharedOffers {
 /// What the current command has touched.
 #[derive(Clone, Debug, Default)]
 pub struct SharedChanges {
+    /// See `Prices::invalidate_shared`.
     pub is_stale: bool,
+    /// A price with promo codes or a shared discount was counted or released.
     pub has_use: bool,
     pub codes: Vec<String>,
     /// The holds that have got a price with codes, and so have spent their reservations.
@@ -32,7 +36,7 @@ impl SharedOffers {
         for Terms { target, .. } in &self.terms {
             let entered = price.codes.counted().filter(|it| it.target == *target);
             self.changes.codes.extend(entered.map(|it| it.code.clone()));
-            self.changes.has_use |= !price.codes.is_empty() || discount(target, price, list) > 0;
+            self.changes.has_use |= !price.codes.is_empty() || discount_for(target, price, list) > 0;
         }
     }
 
@@ -43,9 +47,9 @@ impl SharedOffers {
     }
 }
 
-fn discount(target: &Target, price: &Price, list: &List) -> i64 {
+fn discount_for(target: &Target, price: &Price, list: &List) -> i64 {
     let rule = price.discounts.first().and_then(|_| target.rule_in(list));
-    sum(price.discounts.iter().filter(|off| Some(off.rule) == rule).map(|off| off.amount))
+    sum(price.discounts.iter().filter(|it| Some(it.rule) == rule).map(|it| it.amount))
 }
 
 impl Prices {
@@ -59,7 +63,7 @@ impl Prices {
         }
     }
 
-    /// Has the shares indexed and reported in full after this command.
+    /// Makes the sale index and report all shared offers again after this command.
     pub fn invalidate_shared(&mut self) {
         self.shared.changes.is_stale = !self.shared.terms.is_empty();
     }
@@ -97,7 +101,7 @@ impl Prices {
         let entered = price.codes.counted().filter(|it| it.target == *target);
         let mut demand: Amounts = collect_map(entered.map(|it| (Counter::Code { code: it.code.clone() }, 1)));
         if let Some(stored) = self.list(price.version).filter(|_| !demand.is_empty())
-            && let amount @ 1.. = discount(target, price, &stored.list)
+            && let amount @ 1.. = discount_for(target, price, &stored.list)
         {
             demand.extend([(Counter::Uses, 1), (Counter::discount_in(&stored.list), amount)]);
         }
@@ -111,13 +115,13 @@ impl Prices {
         budgeted.filter_map(|it| it.target.rule_in(list)).collect()
     }
 
-    /// Keeps the tickets that remain of a price from using more of a shared limit than that price was granted.
+    /// Caps `stock`, so that repricing after a return uses no more of a shared limit than `price` does.
     pub(super) fn restrict_to_granted(&self, price: &Price, stock: &mut [RuleStock]) {
         let Some(list) = self.list(price.version).map(|it| &it.list) else {
             return;
         };
         for terms in &self.shared.terms {
-            let (target, held) = (&terms.target, discount(&terms.target, price, list));
+            let (target, held) = (&terms.target, discount_for(&terms.target, price, list));
             let needs_use = held == 0 && terms.uses.or(terms.uses_per_code).is_some();
             if (needs_use || terms.budget.is_some())
                 && target.audience_in(list).is_some()

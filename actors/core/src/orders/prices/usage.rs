@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use super::{Forfeit, Prices, Version};
 use crate::bugs::{Bug, planted};
 use crate::collections::IdTable;
-use crate::ids::{HoldId, OrderId};
 use crate::order::OrderState;
 use crate::orders::OrderRecord;
 use crate::orders::shared_uses::SharedUses;
@@ -31,20 +30,6 @@ pub struct RuleUsage {
 pub struct BuyerLookup<'a> {
     pub seating: &'a Seating,
     pub records: &'a IdTable<OrderRecord>,
-}
-
-impl BuyerLookup<'_> {
-    fn of_hold(&self, id: HoldId) -> Option<Buyer> {
-        self.seating.buyer_of_hold(id)
-    }
-
-    /// Returns the buyer, and whether the order was cancelled.
-    fn of_order(&self, id: OrderId) -> (Option<Buyer>, bool) {
-        self.records.get(id.0).map_or((None, false), |record| {
-            let is_cancelled = record.state == OrderState::Cancelled;
-            (self.seating.buyer_of_sold(record.sold), is_cancelled)
-        })
-    }
 }
 
 impl RuleUsage {
@@ -90,7 +75,7 @@ impl RuleUsage {
         })
     }
 
-    /// Counts a forfeit (usage that stays counted after its tickets were returned), if it belongs to this rule.
+    /// Counts a forfeit, if it belongs to this rule.
     pub(super) fn add_forfeit(&mut self, forfeit: &Forfeit) {
         if self.is_for(&forfeit.rule) {
             self.tickets = self.tickets.saturating_add(forfeit.tickets);
@@ -100,7 +85,7 @@ impl RuleUsage {
     }
 
     /// Returns whether an order that shares the discounts of the purchase `origin` counts as a use.
-    pub(super) fn is_shared_by(&self, origin: u32) -> bool {
+    pub(super) fn counts_origin(&self, origin: u32) -> bool {
         self.shared.has(origin)
     }
 
@@ -121,7 +106,7 @@ impl RuleUsage {
 
     fn reserve(&mut self, discounts: &[AppliedDiscount], buyer: Option<Buyer>) {
         self.tickets = self.tickets.saturating_add(discounts.len() as u32);
-        self.amount = self.amount.saturating_add(amount(discounts));
+        self.amount = self.amount.saturating_add(total_discount(discounts));
         self.orders = self.orders.saturating_add(1);
         if let Some(counted) = &mut self.by_buyer
             && let Some(person) = buyer.and_then(Buyer::person)
@@ -133,7 +118,7 @@ impl RuleUsage {
 
     fn release(&mut self, discounts: &[AppliedDiscount], buyer: Option<Buyer>) {
         self.tickets = self.tickets.saturating_sub(discounts.len() as u32);
-        self.amount = self.amount.saturating_sub(amount(discounts));
+        self.amount = self.amount.saturating_sub(total_discount(discounts));
         self.orders = self.orders.saturating_sub(1);
         if let Some(counted) = &mut self.by_buyer
             && let Some(person) = buyer.and_then(Buyer::person)
@@ -147,9 +132,8 @@ impl RuleUsage {
     }
 }
 
-/// Returns the sum of discounts.
-pub(super) fn amount(discounts: &[AppliedDiscount]) -> i64 {
-    discounts.iter().map(|off| off.amount).fold(0, i64::saturating_add)
+pub(super) fn total_discount(discounts: &[AppliedDiscount]) -> i64 {
+    discounts.iter().map(|it| it.amount).fold(0, i64::saturating_add)
 }
 
 impl Prices {
@@ -170,7 +154,7 @@ impl Prices {
         };
         let mut rest = held;
         stock.extend((0_u8..=u8::MAX).map_while(|rule| {
-            let (held, later) = rest.split_at(rest.iter().take_while(|off| off.rule == rule).count());
+            let (held, later) = rest.split_at(rest.iter().take_while(|it| it.rule == rule).count());
             rest = later;
             self.stock_of(version, rule.into(), buyer, held)
         }));
@@ -189,7 +173,7 @@ impl Prices {
         let usage = self.usage.get(usize::from(*version.usage.get(rule)?))?;
         // Leave out the caller's own usage, and never offer less budget than it already holds.
         // Example: a budget of 100 with 90 used, 20 of it by the caller, leaves the caller 30.
-        let held_amount = amount(held);
+        let held_amount = total_discount(held);
         let orders = usage.orders.saturating_sub(u32::from(!held.is_empty()));
         let is_used_up = limits.uses.is_some_and(|uses| orders >= uses);
         let spent = usage.amount.saturating_sub(held_amount);
@@ -201,7 +185,6 @@ impl Prices {
             sold: usage.tickets.saturating_sub(held.len() as u32),
             // `planted` is a deliberate bug for mutation tests, and is always false in production.
             budget: budget.filter(|_| !planted(Bug::BudgetOverspent)),
-            // Whether the buyer has reached the per-buyer limit.
             is_at_buyer_limit: limits.uses_per_buyer.is_some_and(at_limit),
         })
     }
@@ -216,8 +199,16 @@ impl Prices {
         }
     }
 
-    /// Adds a price's discounts and codes to the usage, or subtracts them.
-    pub fn count(&mut self, price: &Price, buyer: Option<Buyer>, is_added: bool) {
+    /// Counts a price's discounts and promo codes as used.
+    pub(super) fn add_usage(&mut self, price: &Price, buyer: Option<Buyer>) {
+        self.change_usage(price, buyer, true);
+    }
+
+    pub(super) fn remove_usage(&mut self, price: &Price, buyer: Option<Buyer>) {
+        self.change_usage(price, buyer, false);
+    }
+
+    fn change_usage(&mut self, price: &Price, buyer: Option<Buyer>, is_added: bool) {
         if !price.codes.is_empty() {
             self.codes.count(&price.codes, is_added);
         }
@@ -227,7 +218,7 @@ impl Prices {
         };
         self.shared.note_use(price, &version.stored.list);
         for discounts in price.discounts.chunk_by(|a, b| a.rule == b.rule) {
-            let index = discounts.first().and_then(|off| version.usage.get(usize::from(off.rule)));
+            let index = discounts.first().and_then(|it| version.usage.get(usize::from(it.rule)));
             let Some(usage) = index.and_then(|index| self.usage.get_mut(usize::from(*index))) else {
                 continue;
             };
@@ -244,18 +235,13 @@ impl Prices {
 
     /// Returns the discounts and codes that become available again when an order with this price is cancelled.
     pub(super) fn released_on_cancel(&self, price: &Price) -> Price {
-        let limits = self.list(price.version).map(|stored| &stored.list.limits);
-        let reopens =
-            |rule: u8| limits.and_then(|limits| limits.get(usize::from(rule))).is_none_or(|limits| limits.reopens);
-        let off = price.discounts.iter().filter(|off| reopens(off.rule));
+        let list = self.list(price.version).map(|stored| &stored.list);
+        let reopens = |rule: u8| list.and_then(|list| list.limits.get(usize::from(rule))).is_none_or(|it| it.reopens);
         Price {
             version: price.version,
             origin: price.origin,
-            discounts: off.copied().collect(),
-            codes: self
-                .list(price.version)
-                .map(|stored| price.codes.released_on_cancel(&stored.list))
-                .unwrap_or_default(),
+            discounts: price.discounts.iter().filter(|discount| reopens(discount.rule)).copied().collect(),
+            codes: list.map(|list| price.codes.released_on_cancel(list)).unwrap_or_default(),
             ..Price::default()
         }
     }
@@ -286,16 +272,16 @@ impl Prices {
         };
         let counts_buyers = self.usage.iter().any(|usage| usage.by_buyer.is_some());
         for (id, price) in self.hold_prices() {
-            let buyer = counts_buyers.then(|| owners.of_hold(id)).flatten();
-            fresh.count(price, buyer.map(&identify), true);
+            let buyer = if counts_buyers { owners.seating.buyer_of_hold(id) } else { None };
+            fresh.add_usage(price, buyer.map(&identify));
         }
         for (id, price) in self.order_prices() {
-            let (buyer, is_cancelled) = owners.of_order(id);
-            let buyer = buyer.map(&identify);
-            fresh.count(price, buyer, true);
-            if is_cancelled {
+            let record = owners.records.get(id.0);
+            let buyer = record.and_then(|record| owners.seating.buyer_of_sold(record.sold)).map(&identify);
+            fresh.add_usage(price, buyer);
+            if record.is_some_and(|record| record.state == OrderState::Cancelled) {
                 let reopened = fresh.released_on_cancel(price);
-                fresh.count(&reopened, buyer, false);
+                fresh.remove_usage(&reopened, buyer);
             }
         }
         for forfeit in &self.forfeits {

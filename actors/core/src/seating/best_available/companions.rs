@@ -65,7 +65,7 @@ impl Seats {
     ) -> Option<Score> {
         let layout = &self.layout;
         let (mut wheelchairs, mut stranded, mut ordinary, mut weight): Score = (0, 0, 0, 0);
-        let party = run.first..run.first.saturating_add(run.count.into());
+        let party = run.first..run.end();
         for seat in party.clone() {
             let seat = SeatRef { section: run.section, seat };
             let (stretch, offset) = layout.locate(seat)?;
@@ -76,11 +76,7 @@ impl Seats {
                 return None;
             }
             if layout.is_accessible(stretch) {
-                // Returns 1 for a wheelchair place and otherwise 0, from a bitmap with 64 seats to a word.
-                let wheelchair_at = |offset: u32| {
-                    let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
-                    (word.wrapping_shr(offset) & 1) as u32
-                };
+                let wheelchair_at = |offset| u32::from(layout.is_wheelchair(stretch, offset));
                 wheelchairs = wheelchairs.saturating_add(wheelchair_at(offset));
                 // Count the available wheelchair places next to the party, which would lose their companion seat.
                 for beside in [offset.wrapping_sub(1), offset.saturating_add(1)] {

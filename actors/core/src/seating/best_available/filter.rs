@@ -95,10 +95,11 @@ impl Seats {
 
     /// Counts the matching seats that are available, and those that are held.
     pub(crate) fn free_and_held(&self, filter: &SeatFilter<'_>) -> (u32, u32) {
-        let mut sum = (0_u32, 0_u32);
+        let (mut free_sum, mut held_sum) = (0_u32, 0_u32);
         let mut add = |tally: Option<&Tally>| {
             if let Some([free, held, ..]) = tally {
-                sum = (sum.0.saturating_add(*free), sum.1.saturating_add(*held));
+                free_sum = free_sum.saturating_add(*free);
+                held_sum = held_sum.saturating_add(*held);
             }
         };
         if filter.sections.is_empty() {
@@ -110,6 +111,6 @@ impl Seats {
         } else {
             filter.each_pool(&self.layout, |number, _| add(self.tallies.get(number)));
         }
-        sum
+        (free_sum, held_sum)
     }
 }

@@ -93,11 +93,5 @@ fn next_bit(from: u32, len: u32, word: impl Fn(u32) -> u64) -> Option<u32> {
 
 /// Returns whether `start..end` includes a wheelchair place. Always true for ordinary stretches, which need none.
 pub(super) fn has_wheelchair(layout: &Layout, stretch: &Stretch, start: u16, end: u16) -> bool {
-    if !layout.is_accessible(stretch) {
-        return true;
-    }
-    (u32::from(start)..u32::from(end)).any(|seat| {
-        let word = layout.wheelchair_word(stretch.word.wrapping_add(seat >> 6));
-        word.wrapping_shr(seat) & 1 != 0
-    })
+    !layout.is_accessible(stretch) || (start..end).any(|offset| layout.is_wheelchair(stretch, offset.into()))
 }

@@ -34,7 +34,7 @@ const ANCHORS_MIN: usize = 8;
 const ANCHORS_MAX: usize = 48;
 const WORK_MAX: usize = 1 << 18;
 
-/// Adjacent available seats in one row segment (stretch).
+/// Adjacent available seats in one stretch.
 #[derive(Clone, Copy, Debug)]
 struct Run {
     stretch: u32,

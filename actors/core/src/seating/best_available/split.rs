@@ -9,9 +9,9 @@
 //!
 //! The `near` module then places the pieces in any section with room for them, and may add a piece.
 //!
-//! Under the first version of the log's rules (log level 1), each piece instead takes the best available seats in the
-//! chosen section, largest first. That always succeeds: no run of free seats can hold two pieces, or there would be a
-//! plan with fewer, and a piece that takes a longer run than planned still leaves long enough runs for the rest.
+//! At log level 1, each piece instead takes the best available seats in the chosen section, largest first. That always
+//! succeeds: no run of free seats can hold two pieces, or there would be a plan with fewer, and a piece that takes a
+//! longer run than planned still leaves long enough runs for the rest.
 
 use super::{LONGEST_RUN_TREE, SeatFilter, long};
 use crate::seating::seats::Seats;
@@ -32,9 +32,9 @@ impl Seats {
         lengths.sort_unstable_by(|a, b| b.cmp(a));
         let fewest = min_pieces(&lengths, size)?;
         // Look for a single section that needs no more pieces. Sort by section, longest run first.
-        runs.sort_unstable_by(|a, b| a.0.cmp(&b.0).then(b.1.cmp(&a.1)));
+        runs.sort_unstable_by_key(|&(section, len)| (section, core::cmp::Reverse(len)));
         let mut best: Option<SplitPlan> = None;
-        for section_runs in runs.chunk_by(|a, b| a.0 == b.0) {
+        for section_runs in runs.chunk_by(|(a, _), (b, _)| a == b) {
             let longest = section_runs.iter().take(fewest);
             let lengths: Vec<u16> = longest.map(|(_, len)| *len).collect();
             if min_pieces(&lengths, size) != Some(fewest) {
@@ -60,7 +60,7 @@ impl Seats {
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return found;
         };
-        // A pool is a group of row segments (stretches). The tree knows each one's longest run, so skip full ones.
+        // The tree knows each stretch's longest run, so full ones are skipped.
         filter.each_pool(&self.layout, |_, pool| {
             if long::longest_of(tree.range_min((pool.stretches.start, pool.stretches.end))) == 0 {
                 return;

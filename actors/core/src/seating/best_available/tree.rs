@@ -1,4 +1,4 @@
-//! A tournament tree for range-minimum queries, with one leaf for each row segment (*stretch*).
+//! A tournament tree for range-minimum queries, with one leaf for each stretch of seats.
 //!
 //! A key is a packed score with the stretch's index in its low bits, so keys are unique and ties go to the lowest
 //! stretch.
@@ -36,7 +36,6 @@ impl Tree {
         tree
     }
 
-    /// See `Sale::prefetch`.
     #[inline]
     pub fn prefetch(&self) {
         prefetch_first(&self.nodes);

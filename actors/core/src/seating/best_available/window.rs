@@ -35,7 +35,7 @@ pub(super) fn best(layout: &Layout, words: &[Word], id: u32, stretch: &Stretch, 
         Scorer { prefixes, size, valley_offset: i32::from(stretch.lightest), has_one_valley: stretch.is_unimodal };
     let free = |at: usize| words.get(first.wrapping_add(at)).map_or(0, |[free, ..]| *free);
     let wheelchairs = |at: usize| layout.wheelchair_word(stretch.word.wrapping_add(at as u32));
-    let mut best = (NO_FIT, 0);
+    let (mut best_key, mut best_start) = (NO_FIT, 0);
     if stretch.len <= 64 {
         let windows = windows_of_word(free(0), wheelchairs(0), size);
         return scorer.best(&windows, 0, id);
@@ -43,16 +43,16 @@ pub(super) fn best(layout: &Layout, words: &[Word], id: u32, stretch: &Stretch, 
     let count = usize::from(stretch.len).div_ceil(64);
     for at in 0..count {
         let next = at.wrapping_add(1);
-        let after = if next < count { (free(next), wheelchairs(next)) } else { (0, 0) };
-        let before = at.checked_sub(1).map_or(0, free);
-        let windows = windows_across(before, (free(at), wheelchairs(at)), after, size);
-        let found = scorer.best(&windows, (at as u32).wrapping_mul(64), id);
+        let (next_free, next_wheelchairs) = if next < count { (free(next), wheelchairs(next)) } else { (0, 0) };
+        let previous_free = at.checked_sub(1).map_or(0, free);
+        let windows = windows_across([previous_free, free(at), next_free], [wheelchairs(at), next_wheelchairs], size);
+        let (key, start) = scorer.best(&windows, (at as u32).wrapping_mul(64), id);
         // On a tie, the earlier window wins.
-        if found.0 < best.0 {
-            best = found;
+        if key < best_key {
+            (best_key, best_start) = (key, start);
         }
     }
-    best
+    (best_key, best_start)
 }
 
 fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
@@ -77,12 +77,14 @@ fn windows_of_word(free: u64, wheelchairs: u64, size: u16) -> Windows {
     }
 }
 
-/// Works like `windows_of_word` in a stretch of several words. `word` and `after` are the (available, wheelchair) masks
-/// of this word and the next, and `before` is the previous word's available mask.
-fn windows_across(before: u64, word: (u64, u64), after: (u64, u64), size: u16) -> Windows {
+/// Works like `windows_of_word` in a stretch of several words. `free` has the previous word, this one and the next, and
+/// `wheelchairs` this one and the next.
+fn windows_across(free: [u64; 3], wheelchairs: [u64; 2], size: u16) -> Windows {
     // Bit 2 is this word's first seat. That leaves 62 bits for the next word, of which at most 9 are needed.
-    let free = u128::from(before >> 62) | u128::from(word.0) << 2 | u128::from(after.0) << 66;
-    let wheelchairs = u128::from(word.1) << 2 | u128::from(after.1) << 66;
+    let join = |[word, next]: [u64; 2]| u128::from(word) << 2 | u128::from(next) << 66;
+    let [previous, word, next] = free;
+    let free = u128::from(previous >> 62) | join([word, next]);
+    let wheelchairs = join(wheelchairs);
     let mut fits = free;
     let mut wheelchair = wheelchairs;
     for shift in 1..u32::from(size) {

@@ -62,7 +62,7 @@ impl Seating {
         if self.holds.contains(params.hold.0) {
             return Err(Rejection::HoldIdInUse);
         }
-        let is_add_on = |section| self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section));
+        let is_add_on = |section| self.is_add_on(section);
         let seats = params.lines.iter().fold(requested_seats(params)?, |seats, line| match *line {
             HoldLine::General { section, quantity } if is_add_on(section) => seats.saturating_sub(quantity.into()),
             _ => seats,
@@ -136,7 +136,7 @@ impl Seating {
             // too.
             self.reserve_picked();
             let (_, line_places) = self.scratch.picked.split_at(before);
-            context.on_sale.count(line_places, 1);
+            context.on_sale.deduct(line_places);
         }
         let places = self.normalize(&self.scratch.picked)?;
         self.check_combination(&places, context.spare)?;
@@ -263,7 +263,11 @@ impl Seating {
             let sections = &[*section];
             let on_sale = context.on_sale.check(*section, context.trip, quantity.into());
             let in_section = SeatFilter { sections, closed: &[], ..*filter };
-            self.seats.has_match(&in_section) && on_sale.map_err(|it| refusals.push(it)).is_ok()
+            if !self.seats.has_match(&in_section) {
+                return false;
+            }
+            refusals.extend(on_sale.err());
+            on_sale.is_ok()
         });
         // Prefer the soonest upcoming batch, then a sold-out batch, and last a section with no batch to come.
         let rank = |rejection: &Rejection| match rejection {

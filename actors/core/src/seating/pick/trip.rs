@@ -111,12 +111,11 @@ impl Seating {
         let candidate = |number: u32| {
             let seat = SeatRef { section: head, seat: number };
             let (stretch, offset) = layout.locate(seat)?;
-            let word = layout.wheelchair_word(stretch.word.saturating_add(offset >> 6));
             self.seats.matches(filter, seat).then(|| Candidate {
                 seat,
                 stretch: stretch.first_seat,
                 waste: fragment_cost(&before, number).saturating_add(fragment_cost(&after, number)),
-                is_wheelchair: word.wrapping_shr(offset) & 1 == 1,
+                is_wheelchair: layout.is_wheelchair(stretch, offset),
             })
         };
         set_bits(&free_throughout).filter_map(candidate).collect()

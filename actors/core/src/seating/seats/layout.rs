@@ -103,7 +103,6 @@ struct Draft<'a> {
 }
 
 impl Layout {
-    /// See `Sale::prefetch`.
     #[inline]
     pub(crate) fn prefetch(&self) {
         prefetch_first(&self.sections);
@@ -280,6 +279,12 @@ impl Layout {
     /// Returns whether a stretch consists of wheelchair and companion places.
     pub(crate) fn is_accessible(&self, stretch: &Stretch) -> bool {
         stretch.word >= self.accessible_word
+    }
+
+    /// Returns whether a stretch's seat is a wheelchair place. Like `wheelchair_word`, it accepts every ordinary seat.
+    #[inline]
+    pub(crate) fn is_wheelchair(&self, stretch: &Stretch, offset: u32) -> bool {
+        self.wheelchair_word(stretch.word.wrapping_add(offset >> 6)).wrapping_shr(offset) & 1 != 0
     }
 
     /// Returns the wheelchair bits of a word. Ordinary stretches return all ones, so they always pass the wheelchair

@@ -4,7 +4,7 @@
 use crate::change::SeatState;
 use crate::collections::bits::set_bits;
 use crate::ids::SeatRef;
-use crate::seating::seats::{Seats, Section};
+use crate::seating::seats::{General, Seats, Section};
 
 /// A section's seats by state, with one bit per seat, lowest bit first. A seat in no plane is available.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,8 +18,7 @@ impl Seats {
     pub(crate) fn planes(&self, section: u16) -> Option<SectionPlanes> {
         match self.layout.sections.get(usize::from(section))? {
             Section::General { number } => {
-                let general = self.generals.get(*number as usize)?;
-                let (capacity, held, sold) = (general.capacity, general.held, general.sold);
+                let General { capacity, held, sold } = *self.generals.get(*number as usize)?;
                 Some(SectionPlanes::General { capacity, held, sold })
             }
             Section::Seated { seats, .. } => Some(SectionPlanes::Seated {

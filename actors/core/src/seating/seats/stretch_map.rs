@@ -38,7 +38,6 @@ impl StretchMap {
         StretchMap { blocks, stretches }
     }
 
-    /// See `Sale::prefetch`.
     #[inline]
     pub(super) fn prefetch(&self) {
         prefetch_first(&self.blocks);

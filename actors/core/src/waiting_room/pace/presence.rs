@@ -3,8 +3,6 @@
 //! This is the Kaplan-Meier estimator (*Nonparametric Estimation from Incomplete Observations*, 1958), which also
 //! learns from visitors whose outcome is still open. For each second since admission, it takes the fraction of unused
 //! passes that stayed unused. The product is the no-show rate, however fast the admission rate grows.
-//!
-//! A *pass* is an admitted visitor's permission to hold tickets.
 
 use std::collections::VecDeque;
 
@@ -42,13 +40,13 @@ struct Cohort {
     used: u64,
     used_now: u64,
     /// The seconds during which its passes could not be used.
-    halted_s: u64,
+    paused_s: u64,
 }
 
 impl Cohort {
     /// Returns the seconds that its visitors have had to use their passes.
     fn waited(&self, now_second: u64) -> u64 {
-        now_second.saturating_sub(self.second).saturating_sub(self.halted_s)
+        now_second.saturating_sub(self.second).saturating_sub(self.paused_s)
     }
 
     fn unused(&self) -> u64 {
@@ -109,14 +107,14 @@ impl ShowUpEstimator {
         let elapsed = second(now_ms).saturating_sub(self.now_second);
         self.now_second = self.now_second.saturating_add(elapsed);
         for cohort in &mut self.cohorts {
-            cohort.halted_s = cohort.halted_s.saturating_add(elapsed);
+            cohort.paused_s = cohort.paused_s.saturating_add(elapsed);
         }
     }
 
     /// Drops cohorts whose passes expired after losing time to a pause, because their outcome cannot be known.
     pub(super) fn drop_interrupted(&mut self, pass_ttl_ms: u32) {
         let ended = self.now_second.saturating_sub(second(pass_ttl_ms.into()));
-        self.cohorts.retain(|cohort| cohort.halted_s == 0 || cohort.second > ended);
+        self.cohorts.retain(|cohort| cohort.paused_s == 0 || cohort.second > ended);
     }
 
     /// Adds the current second's observations, which are now complete.
@@ -147,7 +145,7 @@ impl ShowUpEstimator {
                 admitted: visitors,
                 used: 0,
                 used_now: 0,
-                halted_s: 0,
+                paused_s: 0,
             }),
         }
     }

@@ -8,7 +8,8 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn abort_import(&mut self, id: u128, changes: &mut Vec<Change>) -> CommandResult {
         if self.is_staging(id) {
-            self.settle_import(id, false, changes);
+            let is_committed = false;
+            self.settle_import(id, is_committed, changes);
         }
         success()
     }

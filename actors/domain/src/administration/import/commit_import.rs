@@ -3,7 +3,7 @@
 use onsale_core::change::Change;
 use onsale_core::rejection::Rejection;
 
-use crate::administration::import::Manifest;
+use super::Manifest;
 use crate::command::Work;
 use crate::command::service::{CommandResult, success};
 use crate::protocol::Plan;

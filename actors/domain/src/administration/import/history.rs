@@ -42,7 +42,6 @@ impl Sale {
         self.extensions.imports.iter().find(|it| it.id == id)
     }
 
-    /// Records the staged items of an import that is being committed.
     pub(super) fn record_import(&mut self, manifest: &Manifest) {
         let mut record = Record {
             id: manifest.id,
@@ -89,12 +88,11 @@ impl Sale {
         Arc::make_mut(&mut self.extensions.imports).retain(|it| it.orders.is_empty() && it.vouchers.is_empty());
     }
 
-    /// Brings back the records of the imports whose orders or vouchers a reinstatement has brought back.
+    /// Restores the records of the imports whose orders or vouchers were reinstated.
     pub fn reinstate_imports(&mut self, recorded: &[Arc<Record>]) {
         for record in recorded {
-            let mut keys = record.vouchers.iter().map(|(key, _)| *key);
             let exists = record.orders.iter().any(|it| self.is_imported(*it))
-                || keys.any(|key| self.voucher(key).is_some())
+                || record.vouchers.iter().any(|(key, _)| self.voucher(*key).is_some())
                 || record.card_issuer.is_some() && self.has_gift_cards();
             if exists {
                 let own = self.import_record(record.id).and_then(|it| it.undone_at_ms);

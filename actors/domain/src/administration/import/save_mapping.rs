@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::administration::import::mappings::{BYTES_MAX, COUNT_MAX};
+use super::mappings::{BYTES_MAX, COUNT_MAX};
 use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 

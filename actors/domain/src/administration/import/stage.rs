@@ -1,4 +1,4 @@
-//! `Import`: one step of an import. `import` describes the protocol, and `items` what happens to each row.
+//! `Import`: one step of a file import. `import` describes the protocol, and `items` what happens to each row.
 
 mod items;
 
@@ -8,7 +8,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 
-use crate::administration::import::{Import, Item, Step};
+use super::{Import, Item, Step};
 use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 
@@ -23,10 +23,8 @@ impl Sale {
         let imports = &self.after_sale_header().imports;
         let current = imports.current.as_ref().filter(|import| import.id == id);
         let decision = imports.decision(id);
-        let staged = current.map(|import| import.batches.len());
-        // `decision` is whether the import was committed, once that is decided. `staged` is its number of batches while
-        // it is in progress.
-        match (step, decision, staged) {
+        let staged_batches = current.map(|import| import.batches.len());
+        match (step, decision, staged_batches) {
             (Step::Apply, Some(is_committed), Some(_)) => self.apply_import(is_committed, changes),
             (Step::Begin { event, home }, None, None) => self.begin_import(id, *event, *home)?,
             // A repeated `Begin` is a heartbeat.
@@ -47,7 +45,7 @@ impl Sale {
         success()
     }
 
-    /// Dry run: stages items in this copy of a sale, and returns the index and rejection of each item that fails.
+    /// Stages items in this copy of a sale, and returns the index and rejection of each item that fails.
     pub fn dry_run_import<'a>(mut self, items: impl Iterator<Item = &'a Item>) -> Vec<(usize, Rejection)> {
         let failure = |(at, item)| Some((at, self.stage_item(item, &mut Vec::new()).err()?));
         items.enumerate().filter_map(failure).collect()

@@ -1,7 +1,7 @@
 //! The transaction that decides an import. An event votes for it if all of its batches are staged.
 //!
-//! The rows are large and contain personal data, so the plan only counts them. The resolver therefore completes the
-//! events whose rows have survived, and reports the others. Importing the file again adds exactly the missing rows.
+//! The rows are large and contain personal data, so the plan only counts them. After a loss of data, recovery
+//! completes the events whose rows survived, and reports the others. Importing the file again adds the missing rows.
 
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
@@ -41,10 +41,10 @@ impl Manifest {
 
     pub(crate) fn check_staged(&self, sale: &Sale, event: SaleId) -> Result<(), Rejection> {
         let import = sale.after_sale_header().imports.undecided(self.id);
-        let is_complete = import
-            .zip(self.part_of(event))
-            .is_some_and(|(it, part)| (it.event, it.home, it.batches.len()) == (event, NO_HOME, part.batches as usize));
-        let import = import.filter(|_| is_complete).ok_or(Rejection::ImportAborted)?;
+        let (import, part) = import.zip(self.part_of(event)).ok_or(Rejection::ImportAborted)?;
+        if import.event != event || import.home != NO_HOME || import.batches.len() != part.batches as usize {
+            return Err(Rejection::ImportAborted);
+        }
         let Some(organiser) = self.card_issuer else {
             return Ok(());
         };

@@ -47,17 +47,13 @@ impl Part for Undo {
     }
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
-        let Some(mut record) = sale.live_import(self.id).cloned() else {
-            return;
-        };
+        let Some(mut record) = sale.live_import(self.id).cloned() else { return };
         let mut envelopes = Vec::new();
         for order in &record.orders {
             envelopes.extend(sale.withdraw_order(*order, cx.changes));
         }
         if !envelopes.is_empty() {
-            let erased = sale.vault.erase(&envelopes);
-            let header = sale.vault.header_mut();
-            header.erased = header.erased.saturating_add(erased);
+            sale.vault.erase_and_count(&envelopes);
         }
         for (key, amount) in &record.vouchers {
             if record.card_issuer.is_some() {
@@ -107,8 +103,9 @@ impl Sale {
 
     /// Returns the latest status of an attempt to undo an import, and whether this event has finished with it.
     pub fn import_undo_status(&self, id: u128) -> Option<(Status, bool)> {
-        let attempts = self.protocol().transactions().map(|(_, it)| it);
-        attempts
+        self.protocol()
+            .transactions()
+            .map(|(_, it)| it)
             .filter(|it| matches!(&it.plan.work, Work::UndoImport(undo) if undo.id == id))
             .max_by_key(|it| it.changed)
             .map(|it| (it.status, it.status != Status::Prepared && it.waiting.is_empty()))
@@ -128,12 +125,9 @@ impl Sale {
 
     /// Returns the imports that this event has agreed to undo, while the decision is open.
     pub(crate) fn imports_being_undone(&self) -> impl Iterator<Item = &Record> {
-        self.protocol().open.values().filter_map(|it| {
-            if let (Work::UndoImport(undo), Status::Prepared) = (&it.plan.work, it.status) {
-                self.live_import(undo.id)
-            } else {
-                None
-            }
+        self.protocol().open.values().filter_map(|it| match (&it.plan.work, it.status) {
+            (Work::UndoImport(undo), Status::Prepared) => self.live_import(undo.id),
+            _ => None,
         })
     }
 

@@ -4,7 +4,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 
-use crate::administration::import::Undo;
+use super::Undo;
 use crate::command::Work;
 use crate::command::service::{CommandResult, success};
 use crate::protocol::Plan;

@@ -1,7 +1,7 @@
 //! Finds the holds and tickets of cancelled sections, and ends them.
 //!
-//! A ticket is cancelled with its own section, or with any leg of its trip. Whether a pass falls with one of its days
-//! is decided by `SetSectionStatus`, which then cancels the pass's section too.
+//! A ticket is cancelled with its own section, or with any leg of its trip. `SetSectionStatus` decides whether a
+//! festival pass is cancelled with one of its days, and then cancels the pass's section too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,11 +57,11 @@ impl Sale {
                     lost.extend(removal.tickets.iter().map(|it| it.number));
                     (removal.tickets.len(), removal.places())
                 }
-                None => (self.split_tickets(order, &filter).0.len(), Vec::new()),
+                None => (self.tickets_in_sections(order, &filter).len(), Vec::new()),
             };
             affected.insert(order, row);
         }
-        for (is_used, add_on) in self.orphans_without(&lost).into_iter().filter(|_| is_cancelled) {
+        for (is_used, add_on) in self.surplus_add_ons_without(&lost).into_iter().filter(|_| is_cancelled) {
             let (count, places) = affected.entry(add_on.order).or_default();
             *count = count.saturating_add(1);
             places.extend((!is_used).then_some(add_on.number.place));
@@ -96,32 +96,23 @@ impl Sale {
 
     /// Notifies the buyers and holders of the passes that stay valid without one of the `changed` sections.
     pub(crate) fn notify_pass_holders(&mut self, changed: &BTreeMap<u16, SectionStatus>) {
-        let passes = self.inventory().passes.iter().map(|it| it.section);
-        let passes =
-            BTreeSet::from_iter(passes.filter(|it| self.cancelled_days(*it).any(|day| changed.contains_key(&day))));
+        let mut passes = BTreeSet::from_iter(self.inventory().passes.iter().map(|it| it.section));
+        passes.retain(|pass| self.cancelled_days(*pass).any(|day| changed.contains_key(&day)));
         if passes.is_empty() {
             return;
         }
         let filter = |section: u16| passes.contains(&section);
-        for order in self.owners_in(&filter).0 {
+        let (orders, _) = self.owners_in(&filter);
+        for order in orders {
             self.notify(order, OutboxTopic::PassShortened);
-            self.notify_cancelled_gifts(order, &self.split_tickets(order, &filter).0);
-        }
-    }
-
-    fn notify_cancelled_gifts(&mut self, order: OrderId, tickets: &[Ticket]) {
-        for ticket in tickets {
-            if self.recipient(ticket.number).is_some() {
-                self.notify(order, OutboxTopic::GiftCancelled { place: ticket.number.place });
-            }
+            let tickets = self.tickets_in_sections(order, &filter);
+            self.notify_recipients(order, &tickets, |place| OutboxTopic::GiftCancelled { place });
         }
     }
 
     fn has_ticket_in(&self, places: &SeatRuns, filter: Filter<'_>) -> bool {
-        let sections = places.as_slice().iter().map(|run| run.section);
-        sections.filter(|it| filter(*it)).any(|section| {
-            let heads = self.seating.primary_places(places);
-            heads.as_slice().iter().any(|run| run.section == section)
+        places.as_slice().iter().map(|run| run.section).filter(|it| filter(*it)).any(|section| {
+            self.seating.primary_places(places).as_slice().iter().any(|run| run.section == section)
                 || self.seating.trip_in(section, self.seating.trip_of(places)).is_some()
         })
     }
@@ -138,14 +129,14 @@ impl Sale {
         (orders, holds)
     }
 
-    /// Returns an order's tickets in the sections, and its other tickets.
-    fn split_tickets(&self, order: OrderId, filter: Filter<'_>) -> (Vec<Ticket>, Vec<Ticket>) {
-        self.tickets(order).unwrap_or_default().into_iter().partition(|it| self.is_ticket_in(it, filter))
+    fn tickets_in_sections(&self, order: OrderId, filter: Filter<'_>) -> Vec<Ticket> {
+        self.tickets(order).into_iter().flatten().filter(|it| self.is_ticket_in(it, filter)).collect()
     }
 
     /// Plans the full refund of an order's tickets in the sections, with the add-ons that need them.
     fn plan_refund(&self, order: OrderId, filter: Filter<'_>) -> Option<Removal> {
-        let (mut lost, others) = self.split_tickets(order, filter);
+        let (mut lost, others): (Vec<Ticket>, Vec<Ticket>) =
+            self.tickets(order).into_iter().flatten().partition(|it| self.is_ticket_in(it, filter));
         let plan = |tickets: &[Ticket]| {
             let places = Vec::from_iter(tickets.iter().map(|it| it.number.place));
             self.check_take_back(order, &places)
@@ -168,9 +159,7 @@ impl Sale {
         let (_, holds) = self.owners_in(&self.cancelled());
         for id in holds {
             let hold = self.hold(id).filter(|it| it.deadline_ms != PINNED_MS);
-            let Some(Ok(held)) = hold.map(|it| self.seating.check_hold(id, it.partner)) else {
-                continue;
-            };
+            let Some(Ok(held)) = hold.map(|it| self.seating.check_hold(id, it.partner)) else { continue };
             if let Some(order) = self.awaited_basket(id) {
                 self.notify_payer(order, SlowPaymentStage::Cancelled);
                 self.withdraw_from_basket(order);
@@ -200,7 +189,8 @@ impl Sale {
     /// sections, because the offline box office may still be selling those.
     pub(crate) fn due_section_refunds(&self) -> impl Iterator<Item = OrderId> {
         self.extensions.plan.to_refund.iter().copied().filter(|order| {
-            self.check_unleased(*order).is_ok() || self.split_tickets(*order, &self.cancelled()).1.is_empty()
+            self.check_unleased(*order).is_ok()
+                || self.tickets(*order).into_iter().flatten().all(|it| self.is_ticket_in(&it, &self.cancelled()))
         })
     }
 
@@ -212,10 +202,8 @@ impl Sale {
                 continue;
             }
             self.force_lease_end(order, changes);
-            let Some(removal) = self.plan_refund(order, &self.cancelled()) else {
-                continue;
-            };
-            self.notify_cancelled_gifts(order, &removal.tickets);
+            let Some(removal) = self.plan_refund(order, &self.cancelled()) else { continue };
+            self.notify_recipients(order, &removal.tickets, |place| OutboxTopic::GiftCancelled { place });
             let now_ms = self.now_ms;
             self.plan_mut().refunded.insert((order, now_ms));
             self.refund(removal, changes);

@@ -18,7 +18,7 @@ use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use crate::administration::plan::PlanRevision;
+use super::PlanRevision;
 use crate::event::directory::NewSchedule;
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
@@ -124,10 +124,7 @@ impl Sale {
     }
 
     fn parties_leaving(&self, new: &NewHall<'_>, hall: &Hall<'_>) -> Vec<Party> {
-        let is_affected = |seats: &SeatRuns| {
-            let mut runs = seats.as_slice().iter();
-            runs.any(|run| new.leaving.contains(&run.section))
-        };
+        let is_affected = |seats: &SeatRuns| seats.as_slice().iter().any(|run| new.leaving.contains(&run.section));
         let is_stuck = |seats: &SeatRuns| {
             seats.as_slice().iter().map(|run| run.section).filter(|it| new.leaving.contains(it)).find_map(|section| {
                 let is_cancelled = self.section_status(section) == SectionStatus::Cancelled;
@@ -160,8 +157,7 @@ impl Sale {
                 obstacle: is_stuck(&sold.seats).or(leased).or((!is_listed).then_some(Obstacle::Incomplete)),
             })
         });
-        let holds = self.seating.holds_where(|hold| is_affected(&hold.seats));
-        let holds = holds.into_iter().map(|hold| {
+        let holds = self.seating.holds_where(|hold| is_affected(&hold.seats)).into_iter().map(|hold| {
             let heads = self.seating.primary_places(&hold.seats);
             let places = (0..=u16::MAX).zip(self.places_of(&heads));
             let tickets = Vec::from_iter(places.map(|(number, place)| ticket(number, place, place, hold.placed_at_ms)));
@@ -183,16 +179,14 @@ impl Sale {
 /// Gives tickets the places that staff have chosen.
 fn assign(hall: &mut Hall<'_>, parties: &mut [Party], assigned: &[Assignment]) {
     let mut chosen: BTreeMap<_, VecDeque<SeatRef>> = BTreeMap::new();
-    for it in assigned {
-        chosen.entry((it.party, it.from)).or_default().push_back(it.to);
+    for Assignment { party, from, to } in assigned {
+        chosen.entry((*party, *from)).or_default().push_back(*to);
     }
     for party in parties {
         let ids = [party.id(), party.hold.0];
         for ticket in party.tickets.iter_mut().filter(|it| it.to.is_none()) {
             let next = |id| chosen.get_mut(&(id, ticket.from))?.pop_front();
-            let Some(to) = ids.into_iter().find_map(next) else {
-                continue;
-            };
+            let Some(to) = ids.into_iter().find_map(next) else { continue };
             let at = hall.index(to).filter(|_| hall.admits(ticket.from, to));
             ticket.to = at.and_then(|at| hall.take(at));
             if ticket.to.is_none() {

@@ -12,8 +12,8 @@ use onsale_core::seating::{Owner, RevisedSeating};
 use onsale_core::venue::{RowPlan, SectionPlan};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::administration::plan::reseating::Party;
-use crate::administration::plan::{Conflicts, PlanRevision};
+use super::reseating::Party;
+use super::{Conflicts, PlanRevision};
 use crate::command::service::{CommandResult, success};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
@@ -162,7 +162,6 @@ impl Sale {
         }
     }
 
-    /// Returns the category of each held or sold place.
     fn categories_in_use(&self) -> BTreeMap<SeatRef, u16> {
         let taken = self.seating.owners().filter(|(.., state)| *state != SeatState::Free);
         taken.flat_map(|(_, places, _)| self.places_of(places)).map(|place| (place, self.category(place))).collect()

@@ -6,8 +6,8 @@ use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 
-use crate::administration::series::inbox::ReceivedEdit;
-use crate::administration::series::{EDITS_MAX, Edit, EditRecord, Sending, Series, SeriesChange, SeriesDetails};
+use super::inbox::ReceivedEdit;
+use super::{EDITS_MAX, Edit, EditRecord, Sending, Series, SeriesChange, SeriesDetails};
 use crate::command::service::{CommandResult, check_len, success};
 use crate::protocol::DIRECTORY;
 use crate::sale::Sale;
@@ -19,13 +19,12 @@ const SENT_BYTES_MAX: usize = 256 << 20;
 
 impl Sale {
     pub(crate) fn change_series(&mut self, change: &SeriesChange) -> CommandResult {
-        let refusal = Rejection::PhaseForbids { phase: self.phase };
-        let table = &self.organiser().ok_or(refusal)?.series;
+        let table = &self.organiser().ok_or(Rejection::PhaseForbids { phase: self.phase })?.series;
         if table.edits.iter().any(|it| it.edit.id == change.id) {
             return success();
         }
-        let is_no_event = |date: &SaleId| date.is_organiser() || *date == DIRECTORY;
-        if change.dates.is_empty() || change.dates.iter().any(is_no_event) || !change.selected.is_subset(&change.dates)
+        let is_not_event = |date: &SaleId| date.is_organiser() || *date == DIRECTORY;
+        if change.dates.is_empty() || change.dates.iter().any(is_not_event) || !change.selected.is_subset(&change.dates)
         {
             return Err(Rejection::RulesInvalid);
         }

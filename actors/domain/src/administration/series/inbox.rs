@@ -1,7 +1,7 @@
-//! The updates that a date has received from its series.
+//! The queue of updates that an event (a *date*) has received from its series.
 //!
-//! Carrying one out needs parsers, time zones and the directory, which apply does not have. So the updates wait here,
-//! and the leader works through them in order, ending each with `FinishSeriesUpdate`.
+//! Carrying one out needs parsers, time zones and the cluster map, which `Sale::apply` does not have. So the leader
+//! works through them in order, and ends each with `FinishSeriesUpdate`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::SaleId;
 use onsale_core::stored;
 
-use crate::administration::series::{Edit, SeriesDetails};
+use super::{Edit, SeriesDetails};
 use crate::command::Message;
 use crate::sale::Sale;
 
@@ -62,9 +62,9 @@ impl SeriesInbox {
     /// Returns the inbox of a date whose series is restored to an earlier state. It must not bring later details back.
     pub fn without_details(&self) -> SeriesInbox {
         let mut inherited = self.inherited.clone();
-        for it in inherited.values_mut() {
-            it.details = Arc::default();
-            it.received.clear();
+        for entry in inherited.values_mut() {
+            entry.details = Arc::default();
+            entry.received.clear();
         }
         SeriesInbox { inherited, ..SeriesInbox::default() }
     }

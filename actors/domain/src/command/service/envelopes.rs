@@ -16,8 +16,8 @@ impl Service {
             ResolveMessages { resolution } => resolution.contact.as_mut(),
             NoteReversal { note, .. } => note.as_mut(),
             CorrectContact { correction } => Some(&mut correction.contact),
-            RefundAtCounter { ask } => ask.note.as_mut(),
-            ExchangeAtCounter { ask } => ask.note.as_mut(),
+            RefundAtCounter { params } => params.note.as_mut(),
+            ExchangeAtCounter { params } => params.note.as_mut(),
             AskReminder { contact } | ReserveHold { contact, .. } => Some(contact),
             _ => None,
         }
@@ -27,8 +27,8 @@ impl Service {
         use Service::*;
         match self {
             PayOut { tender, .. } | SellAtCounter { tender, .. } => Some(tender),
-            RefundAtCounter { ask } => Some(&mut ask.tender),
-            ExchangeAtCounter { ask } => Some(&mut ask.tender),
+            RefundAtCounter { params } => Some(&mut params.tender),
+            ExchangeAtCounter { params } => Some(&mut params.tender),
             _ => None,
         }
     }
@@ -49,7 +49,7 @@ impl Service {
             return unchecked.canonical_bytes();
         }
         let has_tender = matches!(self.kind(), PayOut | SellAtCounter | RefundAtCounter | ExchangeAtCounter);
-        let may_be_encrypted = matches!(
+        let may_have_envelopes = matches!(
             self.kind(),
             GiveTicket
                 | SendTicket
@@ -63,7 +63,7 @@ impl Service {
                 | ResolveMessages
                 | NoteReversal
         );
-        let mut canonical = (may_be_encrypted || has_tender).then(|| self.clone())?;
+        let mut canonical = (may_have_envelopes || has_tender).then(|| self.clone())?;
         if let Some(tender) = canonical.tender_mut() {
             (tender.session, tender.seller) = Default::default();
         }

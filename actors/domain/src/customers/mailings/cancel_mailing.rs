@@ -1,7 +1,7 @@
 //! `CancelMailing`: stops a mailing for good, unless it has finished.
 
+use super::{Mailings, Status};
 use crate::command::service::{CommandResult, success};
-use crate::customers::mailings::{Mailings, Status};
 
 impl Mailings {
     pub(crate) fn cancel_mailing(&mut self, id: u128) -> CommandResult {

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use super::{Events, Mailings, Status};
 use crate::command::service::{CommandResult, success};
-use crate::customers::mailings::{Events, Mailings, Status};
 
 impl Mailings {
     pub(crate) fn check_mailing(&mut self, id: u128, events: &Events) -> CommandResult {
@@ -12,7 +12,8 @@ impl Mailings {
             && mailing.is_open()
         {
             let has_changed = events.iter().any(|(event, new)| mailing.events.get(event).is_some_and(|old| old != new));
-            if has_changed && mailing.next == Some(0) && !mailing.content.is_reminder() {
+            let has_begun = mailing.next != Some(0);
+            if has_changed && !has_begun && !mailing.content.is_reminder() {
                 (mailing.status, mailing.is_outdated) = (Status::Paused, true);
             }
             mailing.events = Arc::new(events.clone());

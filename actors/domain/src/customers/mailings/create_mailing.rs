@@ -1,4 +1,4 @@
-//! `CreateMailing`: schedules a message, a campaign or a reminder. A start gets only one reminder.
+//! `CreateMailing`: schedules a message, a campaign or a reminder. Each start time gets only one reminder.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,8 +6,8 @@ use std::sync::Arc;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 
+use super::{Audience, Content, Mailing, OPEN_MAX, Status, TEXT_BYTES_MAX};
 use crate::command::service::{CommandResult, check_len, success};
-use crate::customers::mailings::{Audience, Content, Mailing, OPEN_MAX, Status, TEXT_BYTES_MAX};
 use crate::sale::Sale;
 
 /// Leaves room for the audience.
@@ -29,7 +29,7 @@ impl Sale {
         if is_reminder && let Audience::Holders { event, filter, .. } = &mut content.audience {
             let first_ms = filter.reminded_starts_ms.first().copied().unwrap_or(0);
             let reminded = Arc::make_mut(&mut mailings.reminded);
-            reminded.retain(|it| it.0 > now_ms);
+            reminded.retain(|(starts_ms, _)| *starts_ms > now_ms);
             filter.reminded_starts_ms.retain(|it| *it > now_ms && reminded.insert((*it, *event)));
             let Some(new_ms) = filter.reminded_starts_ms.first() else {
                 return success();

@@ -1,4 +1,5 @@
-//! The event's side of mailings: which contacts hold tickets, and which starts are due for a reminder.
+//! Finds the recipients of a mailing in one event: the contacts who hold matching tickets. It also finds the start
+//! times that are due for a reminder.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -59,19 +60,19 @@ stored!(Holder: number envelope partner order order_index email_changes gift sta
 
 /// A ticket, paid or awaited.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Held {
+struct HeldTicket {
     section: u16,
     ticket_type: String,
 }
 
-impl Held {
+impl HeldTicket {
     /// Pairs the section of each ticket with the type that its price has.
-    fn list(sections: impl Iterator<Item = u16>, priced: Option<&PriceWithList>) -> Vec<Held> {
+    fn list(sections: impl Iterator<Item = u16>, priced: Option<&PriceWithList>) -> Vec<HeldTicket> {
         let type_at = |index: usize| {
             let kind = priced?.price.tickets.get(index)?.kind;
             Some(priced?.price_list.list.types.get(usize::from(kind))?.id.clone())
         };
-        let held = |(index, section)| Held { section, ticket_type: type_at(index).unwrap_or_default() };
+        let held = |(index, section)| HeldTicket { section, ticket_type: type_at(index).unwrap_or_default() };
         sections.enumerate().map(held).collect()
     }
 }
@@ -90,7 +91,7 @@ impl Sale {
                 // A refund does not record ticket types, so any matches.
                 let ticket_type = filter.ticket_type.clone().unwrap_or_default();
                 let lost = self.lost_sections(number, entry).into_iter();
-                held.extend(lost.map(|section| Held { section, ticket_type: ticket_type.clone() }));
+                held.extend(lost.map(|section| HeldTicket { section, ticket_type: ticket_type.clone() }));
             }
             let starts = held.iter().filter_map(|it| self.matching_start(it, filter, now_ms));
             Some(Holder {
@@ -139,7 +140,7 @@ impl Sale {
         starts
     }
 
-    fn held_by_contact(&self, number: u32, entry: &VaultEntry) -> Option<BTreeSet<Held>> {
+    fn held_by_contact(&self, number: u32, entry: &VaultEntry) -> Option<BTreeSet<HeldTicket>> {
         let (mut tickets, mut refunded) = (Vec::new(), Vec::new());
         match entry.origin {
             Origin::Order { order } => {
@@ -151,7 +152,7 @@ impl Sale {
             }
             Origin::Recipient { order, .. } => {
                 refunded = self.lost_by_cancellation(order).unwrap_or_default();
-                refunded.retain(|it| self.recipient(it.0) == Some(entry));
+                refunded.retain(|(ticket, _)| self.recipient(*ticket) == Some(entry));
                 tickets = self.tickets(order).unwrap_or_default();
                 tickets.retain(|it| self.recipient(it.number) == Some(entry));
             }
@@ -162,14 +163,14 @@ impl Sale {
                 }
                 let (priced, places) = (self.price_of_hold(hold.id), self.primary_places(&hold.seats));
                 let sections = places.as_slice().iter().flat_map(|run| (0..run.count).map(move |_| run.section));
-                return Some(Held::list(sections, priced.as_ref()).into_iter().collect());
+                return Some(HeldTicket::list(sections, priced.as_ref()).into_iter().collect());
             }
             _ => {}
         }
         let held = tickets
             .iter()
-            .map(|it| Held { section: it.place.section, ticket_type: self.ticket_class(it).kind.to_owned() });
-        Some(held.chain(refunded.into_iter().map(|it| it.1)).collect())
+            .map(|it| HeldTicket { section: it.place.section, ticket_type: self.ticket_class(it).kind.to_owned() });
+        Some(held.chain(refunded.into_iter().map(|(_, held)| held)).collect())
     }
 
     /// Returns the sections of a contact's tickets that were refunded because a section was cancelled.
@@ -191,7 +192,7 @@ impl Sale {
     }
 
     /// Returns the last tickets of an order in a cancelled event, unless the buyer returned, exchanged or resold them.
-    fn lost_by_cancellation(&self, order: OrderId) -> Option<Vec<(TicketNumber, Held)>> {
+    fn lost_by_cancellation(&self, order: OrderId) -> Option<Vec<(TicketNumber, HeldTicket)>> {
         if !self.is_event_cancelled() || self.is_paid(order) {
             return None;
         }
@@ -205,12 +206,12 @@ impl Sale {
             .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
             .filter(|place| !record.gone.contains(place))
             .map(|place| TicketNumber { order: number, place });
-        let held = Held::list(last.seats.iter().map(|seat| seat.0), priced.as_ref());
+        let held = HeldTicket::list(last.seats.iter().map(|seat| seat.0), priced.as_ref());
         Some(numbers.zip(held).collect())
     }
 
     /// Returns `None` if the ticket does not match, and otherwise its start if it has one.
-    fn matching_start(&self, held: &Held, filter: &Filter, now_ms: u64) -> Option<Option<u64>> {
+    fn matching_start(&self, held: &HeldTicket, filter: &Filter, now_ms: u64) -> Option<Option<u64>> {
         if filter.ticket_type.as_ref().is_some_and(|it| !it.eq_ignore_ascii_case(&held.ticket_type)) {
             return None;
         }

@@ -2,15 +2,15 @@
 
 use onsale_core::features::Feature;
 
+use super::{FAILURES_MAX, Mailing, Progress, RETRIES_MAX, Status, WINDOW};
 use crate::command::service::{CommandResult, check_len, success};
-use crate::customers::mailings::{FAILURES_MAX, Mailing, Progress, RETRIES_MAX, Status, WINDOW};
 use crate::orders::outbox::CAUSE_MAX;
 use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn record_mailing(&mut self, progress: &Progress) -> CommandResult {
         check_len(progress.retries.len().max(progress.failures.len()), WINDOW)?;
-        for cause in progress.failures.iter().map(|it| &it.1).chain([&progress.problem]) {
+        for cause in progress.failures.iter().map(|(_, cause)| cause).chain([&progress.problem]) {
             check_len(cause.len(), CAUSE_MAX)?;
         }
         let (now_ms, has_quota) = (self.now_ms, self.has(Feature::DailyQuotas));
@@ -19,8 +19,7 @@ impl Sale {
         if has_quota && progress.sent > 0 && organiser.mailings.get(progress.id).is_some_and(|it| is_next(it)) {
             organiser.mailings.count_sent(progress.sent, now_ms);
         }
-        let mailing = organiser.mailings.get_mut(progress.id);
-        let Some(mailing) = mailing.filter(|it| is_next(it)) else {
+        let Some(mailing) = organiser.mailings.get_mut(progress.id).filter(|it| is_next(it)) else {
             return success();
         };
         mailing.step = mailing.step.wrapping_add(1);

@@ -1,7 +1,7 @@
 //! `ResumeMailing`: continues a paused mailing.
 
+use super::{Mailings, Status};
 use crate::command::service::{CommandResult, success};
-use crate::customers::mailings::{Mailings, Status};
 
 impl Mailings {
     pub(crate) fn resume_mailing(&mut self, id: u128) -> CommandResult {

@@ -1,8 +1,6 @@
 //! `EraseEnvelopes`: erases encrypted personal data with its keys and search tags. Orders and tickets stay valid.
 //!
-//! The command contains only entry numbers. It makes every node scrub its files, even if the list is empty.
-//!
-//! To *scrub* files is to rewrite or delete the logs and snapshots that still contain erased data.
+//! Every node then rewrites or deletes the logs and snapshots that contain erased data, even if the list is empty.
 
 use std::collections::BTreeSet;
 
@@ -15,13 +13,11 @@ impl Sale {
         check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
         self.checks_passed = true;
-        self.keep_counting(numbers);
+        self.keep_counting_erased(numbers);
         // Also remove the waiting-room visitors who joined under these names, and staff notes about these orders.
         self.withdraw_entrants(numbers);
         self.erase_reversal_notes(numbers);
-        let erased = self.vault.erase(numbers);
-        let header = self.vault.header_mut();
-        header.erased = header.erased.saturating_add(erased);
+        self.vault.erase_and_count(numbers);
         success()
     }
 

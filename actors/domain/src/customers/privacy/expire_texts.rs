@@ -9,8 +9,8 @@ use std::sync::Arc;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Phase;
 
+use super::retention::Retention;
 use crate::command::service::{CommandResult, success};
-use crate::customers::privacy::retention::Retention;
 use crate::money::invoicing::archive::KEEP_YEARS;
 use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Purpose};
 use crate::orders::{GroupMembership, GroupStage};
@@ -21,7 +21,7 @@ use crate::sale::after_sale::AfterSaleRecord;
 const TILL_NOTES_KEEP_MS: u64 = (KEEP_YEARS as u64 + 1) * 366 * 86_400_000;
 
 #[derive(Clone, Copy)]
-enum Owner {
+enum TextOwner {
     Event,
     Order(OrderId),
     /// The holds and orders that were never placed.
@@ -44,12 +44,12 @@ impl TextTerm {
 }
 
 /// A waiting order needs the name to find its group.
-fn has_spent_name(membership: &GroupMembership) -> bool {
+fn has_obsolete_name(membership: &GroupMembership) -> bool {
     membership.stage != GroupStage::Waiting && !membership.group.is_empty()
 }
 
 fn has_texts(record: &AfterSaleRecord) -> bool {
-    !record.receipts.is_empty() || record.group_membership.as_deref().is_some_and(has_spent_name)
+    !record.receipts.is_empty() || record.group_membership.as_deref().is_some_and(has_obsolete_name)
 }
 
 impl Sale {
@@ -60,9 +60,9 @@ impl Sale {
         self.checks_passed = true;
         for owner in overdue {
             match owner {
-                Owner::Event => self.note.clear(),
-                Owner::Order(order) => self.erase_order_texts(order),
-                Owner::Unplaced => self.erase_unplaced_references(),
+                TextOwner::Event => self.note.clear(),
+                TextOwner::Order(order) => self.erase_order_texts(order),
+                TextOwner::Unplaced => self.erase_unplaced_references(),
             }
         }
         if let Some(organiser) = &mut self.extensions.organiser {
@@ -82,12 +82,11 @@ impl Sale {
         }
     }
 
-    /// Returns the terms of all of an event's texts.
     pub fn text_terms(&self) -> impl Iterator<Item = TextTerm> {
         self.texts(self.retention(0), u64::MAX).map(|(_, term)| term)
     }
 
-    fn overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> impl Iterator<Item = Owner> {
+    fn overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> impl Iterator<Item = TextOwner> {
         let retention = self.retention(starts_at_ms);
         let ends_ms = retention.earliest_ms;
         // The leader asks every minute, so the orders are read only if one of them can be due.
@@ -99,9 +98,10 @@ impl Sale {
     }
 
     /// Leaves out the orders that are too recent to be due at `now_ms`.
-    fn texts<'a>(&'a self, retention: Retention<'a>, now_ms: u64) -> impl Iterator<Item = (Owner, TextTerm)> {
+    fn texts<'a>(&'a self, retention: Retention<'a>, now_ms: u64) -> impl Iterator<Item = (TextOwner, TextTerm)> {
         let keep_ms = self.texts_keep_ms();
-        let undated = [(Owner::Event, !self.note.is_empty()), (Owner::Unplaced, self.has_unplaced_references())];
+        let undated =
+            [(TextOwner::Event, !self.note.is_empty()), (TextOwner::Unplaced, self.has_unplaced_references())];
         let undated = undated.into_iter().filter(|(_, exists)| *exists);
         let orders = (0..self.orders_placed()).filter_map(move |number| {
             let order = self.nth_order(number)?;
@@ -113,7 +113,7 @@ impl Sale {
             let is_erased = contact.is_some_and(|it| self.vault.get(it).is_none());
             let (placed_ms, keep_ms) = (self.orders.get(order)?.placed_at_ms, if is_erased { 0 } else { keep_ms });
             let term = || TextTerm { at_ms: placed_ms.max(retention.order_ends_ms(order)), keep_ms };
-            (placed_ms.saturating_add(keep_ms) <= now_ms).then(|| (Owner::Order(order), term()))
+            (placed_ms.saturating_add(keep_ms) <= now_ms).then(|| (TextOwner::Order(order), term()))
         });
         // An event without a date is over once its sale is closed.
         let last = self.orders_placed().checked_sub(1).filter(|_| self.phase() == Phase::Closed);
@@ -131,7 +131,7 @@ impl Sale {
         if self.after_sale_record(order).is_some_and(has_texts) {
             self.change_after_sale_record(order, |record| {
                 record.receipts.clear();
-                record.group_membership.iter_mut().filter(|it| has_spent_name(it)).for_each(|it| it.group.clear());
+                record.group_membership.iter_mut().filter(|it| has_obsolete_name(it)).for_each(|it| it.group.clear());
             });
         }
     }

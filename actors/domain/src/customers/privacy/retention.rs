@@ -35,8 +35,11 @@ impl Sale {
             EventStatus::AsPlanned | EventStatus::Cancelled => 0,
         };
         let start_ms = starts_at_ms.max(postponed_ms).max(self.policy().starts_at_ms);
-        let entry_rules = self.policy().entry.rules.iter();
-        let latest_ms = entry_rules
+        let latest_ms = self
+            .policy()
+            .entry
+            .rules
+            .iter()
             .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
             .chain(header.schedule.and_then(|it| it.explicit_end_ms()))
@@ -49,19 +52,16 @@ impl Sale {
 }
 
 impl Retention<'_> {
-    /// Returns the envelopes whose retention has ended.
     pub fn overdue(self, now_ms: u64) -> impl Iterator<Item = u32> {
         let vault = &self.sale.vault;
         let candidates = vault.overdue(self.earliest_ms, now_ms);
         candidates.filter(move |number| vault.get(*number).is_some_and(|it| self.until_ms(it) <= now_ms))
     }
 
-    /// Returns the time at which an envelope's retention ends.
     pub fn until_ms(self, entry: &VaultEntry) -> u64 {
         self.sale.vault.retained_until_ms(entry, self.starts_ms(entry))
     }
 
-    /// Returns the time from which an envelope's retention counts.
     pub fn starts_ms(self, entry: &VaultEntry) -> u64 {
         let own_ms = match (entry.origin, entry.origin.order()) {
             // An unpaid order has no tickets yet, and loses its envelopes when it is abandoned.

@@ -1,9 +1,6 @@
 //! `RewrapEnvelopes`: replaces the wrapped data keys of encrypted personal data after a rotation of the master key.
 //!
-//! It counts as an erasure, so that every node scrubs the old wrapped keys from its files.
-//!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. To *scrub* files is to rewrite or delete
-//! the logs and snapshots that still contain erased data.
+//! It counts as an erasure, so that every node rewrites or deletes the files that contain the old keys.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +18,7 @@ impl Sale {
         for ((number, fingerprint), key) in keys {
             self.vault.rewrap(*number, *fingerprint, key);
         }
-        // Erasing nothing still triggers the scrub.
+        // An empty erasure still has the files rewritten.
         self.vault.erase(&[]);
         success()
     }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use onsale_core::ids::{PartnerId, SaleId};
 
+use super::{REPORT_EVENTS_MAX, Visits};
 use crate::command::service::{CommandResult, check_len, success};
-use crate::customers::visits::{REPORT_EVENTS_MAX, Visits};
 use crate::sale::Sale;
 
 impl Sale {

@@ -115,14 +115,15 @@ impl Sale {
         self.options().opening_needs_prices && self.orders.prices().is_none() && !self.rules().test_mode
     }
 
-    /// Makes up for an opening that has waited for prices.
+    /// Opens a sale whose opening was delayed because it had no prices.
     #[cold]
     pub(crate) fn open_if_overdue(&mut self, changes: &mut Vec<Change>) {
         self.open_if_due(changes);
         self.open_with_room(changes);
     }
 
-    /// Returns the time from which deadlines count back: the section's slot, or else the event's last known start, or 0.
+    /// Returns the time from which deadlines count back: the section's slot, or else the event's last known start, or
+    /// 0.
     pub fn section_starts_ms(&self, section: u16) -> u64 {
         match self.slot(section) {
             Some(slot) => slot.starts_ms,

@@ -1,8 +1,8 @@
 //! Prices an exchange between dates as part of the old purchase, regardless of who holds the cart.
 //!
 //! The old event describes its tickets in a [`Basis`]. The new event applies the booking fees of that purchase's
-//! channel, and deducts what the buyer was let off: goodwill refunds, and the discounts of shared codes. A code's use
-//! keeps counting in the old event, so it is neither needed nor available a second time.
+//! channel, and deducts goodwill refunds and the discounts of shared codes. A code's use keeps counting in the old
+//! event, so it is neither needed nor available a second time.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,6 @@ use onsale_core::stored;
 use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 
-/// What the old tickets contribute to the cost of the new ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Basis {
     pub channel: ChannelId,
@@ -76,7 +75,7 @@ impl Sale {
         let payable = price.total.saturating_sub(basis.goodwill).max(0);
         let granted = self.shared_discounts(&price);
         let missing = basis.discounts.iter().filter_map(|(target, amount)| {
-            let (_, granted) = granted.iter().find(|it| it.0 == *target)?;
+            let (_, granted) = granted.iter().find(|(other, _)| other == target)?;
             Some(amount.saturating_sub(*granted).max(0))
         });
         // A discount lowers what is left to pay, but is never paid out.
@@ -95,9 +94,9 @@ impl Sale {
             let target = &terms.target;
             let rule = target.audience_in(list).and(target.rule_in(list))?;
             let mut full = price.clone();
-            for off in price.discounts.iter().filter(|it| it.rule == rule) {
-                let ticket = full.tickets.get_mut(usize::from(off.ticket))?;
-                ticket.price = ticket.price.saturating_add(off.amount);
+            for discount in price.discounts.iter().filter(|it| it.rule == rule) {
+                let ticket = full.tickets.get_mut(usize::from(discount.ticket))?;
+                ticket.price = ticket.price.saturating_add(discount.amount);
             }
             Some((target.clone(), gross(&full).saturating_sub(gross(price))))
         });

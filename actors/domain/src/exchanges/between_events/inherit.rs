@@ -56,11 +56,12 @@ impl Sale {
         if tickets().filter_map(|it| self.ticket_ends_ms(it)).any(|end_ms| end_ms <= at_ms) {
             returns = Some(ReturnPolicy::default());
         }
-        let first = (exchange.old_event, self.first_order(order));
+        let first @ (_, first_order) = (exchange.old_event, self.first_order(order));
         let starts_ms = tickets().map(|it| self.ticket_starts_ms(it)).min();
         let referral = self.after_sale_record(order).map(|it| it.referral.clone());
-        let earlier = self.purchase(first.1).into_iter().flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
-        let ancestors = (first.1 != order).then_some(first).into_iter().chain(earlier);
+        let earlier =
+            self.purchase(first_order).into_iter().flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
+        let ancestors = (first_order != order).then_some(first).into_iter().chain(earlier);
         Ok(Inheritance {
             purchase: self.purchase_id(order).unwrap_or(first),
             ancestors: ancestors.take(ANCESTORS_MAX).collect(),

@@ -1,4 +1,5 @@
-//! The new event's half of an exchange: it pins the cart, and sells it for the credit and the difference.
+//! The new event's half of an exchange: it *pins* the cart so that it cannot expire, and sells it for the old tickets'
+//! credit plus any difference.
 
 use std::sync::Arc;
 
@@ -20,6 +21,13 @@ use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
 use crate::tickets::TicketDetails;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum CartState {
+    Pinned,
+    /// A loss of data has undone the pin, so the seats are taken again.
+    Lost,
+}
 
 impl Sale {
     pub(crate) fn check_exchange_cart(&self, exchange: &Exchange) -> Result<(CheckedHold, NewOrder), Rejection> {
@@ -121,7 +129,7 @@ impl Sale {
     pub(super) fn sell_cart(
         &mut self,
         work: &ExchangeWork,
-        is_prepared: bool,
+        state: CartState,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let (exchange, order) = (&work.exchange, work.exchange.trade_in.new_order);
@@ -130,26 +138,27 @@ impl Sale {
             return Err(Rejection::UnknownPayment);
         }
         let new = self.check_exchange_order(exchange).inspect_err(|_| {
-            if is_prepared {
+            if state == CartState::Pinned {
                 self.unpin_cart(work, changes);
             }
         })?;
-        let held = match self.pinned_cart(exchange).filter(|_| is_prepared) {
+        let held = match self.pinned_cart(exchange).filter(|_| state == CartState::Pinned) {
             Some(held) => held,
             None => self.hold_cart_again(work, changes)?,
         };
         let people = self.take_exchange_people(exchange);
-        let person = |wanted: Option<u16>| {
+        let staged_entry = |wanted: Option<u16>| {
             let is_wanted = |it: &&VaultEntry| matches!(it.origin, Origin::Checkout { place, .. } if place == wanted);
             people.iter().find(is_wanted).map(|it| Arc::clone(&it.envelope))
         };
-        let holders = (0..=u16::MAX).map(|place| person(Some(place)));
+        let holders = (0..=u16::MAX).map(|place| staged_entry(Some(place)));
         let holders = Vec::from_iter(exchange.ticket_types.iter().cloned().zip(holders));
         self.sell_for_credit(work, held, new, changes)?;
+        // The answers for the order and for each ticket are stored after the holders.
         let answers = (0..=u16::MAX).skip(holders.len()).take(holders.len().saturating_add(1));
-        let answers = Vec::from_iter(answers.map(|place| person(Some(place))));
+        let answers = Vec::from_iter(answers.map(|place| staged_entry(Some(place))));
         self.inherit_answers(order, &exchange.ticket_types, &answers);
-        self.copy_personal_data(work.inheritance.seller, order, &holders, person(None).as_ref());
+        self.copy_personal_data(work.inheritance.seller, order, &holders, staged_entry(None).as_ref());
         self.retry_lost_trade_ins(changes);
         self.catch_up_with_sources(order, changes);
         Ok(())

@@ -53,10 +53,11 @@ impl Sale {
     }
 
     /// Plans the removal of the tickets under the terms of `at_ms`, if they are still worth what the clerk quoted.
-    pub(crate) fn check_quoted_trade_in(&self, cmd: &TradeIn, at_ms: u64) -> Result<Removal, Rejection> {
-        let old = self.check_trade_in(cmd.order, &cmd.places, cmd.total, cmd.is_overridden, at_ms)?;
-        let quote = self.counter_quote(&old, cmd.total);
-        if (quote.credit, quote.refund) != (cmd.credit, cmd.refund) {
+    pub(crate) fn check_quoted_trade_in(&self, trade_in: &TradeIn, at_ms: u64) -> Result<Removal, Rejection> {
+        let old =
+            self.check_trade_in(trade_in.order, &trade_in.places, trade_in.total, trade_in.is_overridden, at_ms)?;
+        let quote = self.counter_quote(&old, trade_in.total);
+        if (quote.credit, quote.refund) != (trade_in.credit, trade_in.refund) {
             return Err(Rejection::AmountNotAllowed { most: quote.credit.unsigned_abs() });
         }
         Ok(old)
@@ -64,10 +65,10 @@ impl Sale {
 
     /// Plans the removal of the tickets, if their credit still has the sources that the new event expects.
     pub(super) fn check_unchanged(&self, work: &ExchangeWork) -> Result<Removal, Rejection> {
-        let cmd = &work.exchange.trade_in;
-        let old = self.check_quoted_trade_in(cmd, work.at_ms)?;
-        if self.credits(&old, cmd.credit) != work.inheritance.credits {
-            return Err(Rejection::AmountNotAllowed { most: cmd.credit.unsigned_abs() });
+        let trade_in = &work.exchange.trade_in;
+        let old = self.check_quoted_trade_in(trade_in, work.at_ms)?;
+        if self.credits(&old, trade_in.credit) != work.inheritance.credits {
+            return Err(Rejection::AmountNotAllowed { most: trade_in.credit.unsigned_abs() });
         }
         Ok(old)
     }
@@ -79,26 +80,26 @@ impl Sale {
         note: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        let (cmd, [own, new]) = (&work.exchange.trade_in, work.exchange.links());
+        let (trade_in, [own, new]) = (&work.exchange.trade_in, work.exchange.links());
         let old = self.check_unchanged(work)?;
         let fee = old.retained().saturating_sub(old.withheld);
         let pass_on = |sale: &mut Sale| {
-            let remove = |sale: &mut Sale| sale.apply_removal(old, cmd.credit, changes);
+            let remove = |sale: &mut Sale| sale.apply_removal(old, trade_in.credit, changes);
             let (seats, funds) = if work.cart.as_ref().is_some_and(|it| it.has_old_discount) {
-                sale.keeping_shared_use(cmd.order, remove)
+                sale.keeping_shared_use(trade_in.order, remove)
             } else {
                 remove(sale)
             };
             sale.lend(own, new, &funds, fee);
             sale.draft(Account::Clearing, Fund::total(&funds).saturating_neg());
-            sale.post(Cause::Exchange, cmd.order);
+            sale.post(Cause::Exchange, trade_in.order);
             Ok(seats)
         };
-        self.trade_in(cmd, note, |sale| {
+        self.trade_in(trade_in, note, |sale| {
             if work.exchange.by_buyer {
                 pass_on(sale)
             } else {
-                sale.with_till_entries(&cmd.tender, Purpose::Exchange, &[cmd.order], pass_on)
+                sale.with_till_entries(&trade_in.tender, Purpose::Exchange, &[trade_in.order], pass_on)
             }
         })
     }
@@ -106,32 +107,32 @@ impl Sale {
     /// Runs `take_back`, which removes the old tickets, and records the decision.
     pub(crate) fn trade_in(
         &mut self,
-        cmd: &TradeIn,
+        trade_in: &TradeIn,
         note: Option<&Arc<Envelope>>,
         take_back: impl FnOnce(&mut Sale) -> CommandResult,
     ) -> Result<(), Rejection> {
         // The trade-in appends a reversal, the record of the returned tickets, at this index.
-        let index = self.reversals(cmd.order).len();
-        self.with_reversal_note(cmd.order, note, |sale| {
+        let index = self.reversals(trade_in.order).len();
+        self.with_reversal_note(trade_in.order, note, |sale| {
             let seats = take_back(sale)?;
-            let tickets = sale.reversals(cmd.order).get(index).map_or(0, |it| it.tickets);
+            let tickets = sale.reversals(trade_in.order).get(index).map_or(0, |it| it.tickets);
             let tally = &mut sale.after_sale.header.tally;
             tally.exchanged = tally.exchanged.saturating_add(tickets);
-            sale.release_withheld(cmd.order);
+            sale.release_withheld(trade_in.order);
             Ok(seats)
         })?;
-        self.record_rebooking(cmd, Some(index as u32));
+        self.record_rebooking(trade_in, Some(index as u32));
         Ok(())
     }
 
     /// Records the decision with the old order, if that exists. Only the resolver replaces a refusal.
-    pub(crate) fn record_rebooking(&mut self, cmd: &TradeIn, reversal: Option<u32>) {
-        if self.orders.get(cmd.order).is_none() {
+    pub(crate) fn record_rebooking(&mut self, trade_in: &TradeIn, reversal: Option<u32>) {
+        if self.orders.get(trade_in.order).is_none() {
             return;
         }
-        let (event, order) = (cmd.new_event, cmd.new_order);
+        let (event, order) = (trade_in.new_event, trade_in.new_order);
         self.checks_passed = true;
-        self.change_after_sale_record(cmd.order, |record| {
+        self.change_after_sale_record(trade_in.order, |record| {
             record.rebooked.retain(|it| it.order != order || it.reversal.is_some());
             record.rebooked.push(RebookDecision { event, order, reversal });
         });
@@ -163,23 +164,24 @@ impl Sale {
     /// Refunds the credit to its sources, because the new tickets are lost. The record of a difference that was paid at
     /// the counter is lost with them, so this order takes it over, and owes it. Returns whether there was any money.
     pub(super) fn refund_credit(&mut self, exchange: &Exchange) -> bool {
-        let (cmd, [_, new]) = (&exchange.trade_in, exchange.links());
-        let order = cmd.order;
+        let (trade_in, [_, new]) = (&exchange.trade_in, exchange.links());
+        let order = trade_in.order;
         let due = if exchange.by_buyer { 0 } else { exchange.due() };
         let mut money = self.money_of(order);
-        let Some(number) = self.rebooked(order, cmd.new_order).and_then(|it| it.reversal) else {
+        let Some(number) = self.rebooked(order, trade_in.new_order).and_then(|it| it.reversal) else {
             return false;
         };
         let reversal = money.reversals.get_mut(number as usize);
         // An earlier compensation has changed these amounts.
-        let Some(reversal) = reversal.filter(|it| (it.credit, it.amount()) == (cmd.credit, cmd.refund)) else {
+        let Some(reversal) = reversal.filter(|it| (it.credit, it.amount()) == (trade_in.credit, trade_in.refund))
+        else {
             return false;
         };
         let mut repaid = self.recall_from(order, new);
         if due > 0 {
             let flows = [due, due.saturating_neg()].map(|amount| (self.now_ms, amount));
             self.change_after_sale_record(order, |record| record.at_partner.extend(flows));
-            self.add_till_entry(&cmd.tender, Purpose::Exchange, order, due);
+            self.add_till_entry(&trade_in.tender, Purpose::Exchange, order, due);
             repaid.by_partner = repaid.by_partner.saturating_add(due);
         }
         reversal.credit = 0;
@@ -192,13 +194,11 @@ impl Sale {
             *total = total.saturating_add(more);
         }
         self.put_money(order, money);
-        self.change_after_sale_record(order, |record| {
-            record.returned = record.returned.saturating_add(repaid.amount())
-        });
+        self.change_after_sale_record(order, |it| it.returned = it.returned.saturating_add(repaid.amount()));
         self.mark_order_changed(order);
         self.feed_refund(order, number);
         self.notify(order, OutboxTopic::PaymentChanged);
         self.refund_exchange_fee(order, new);
-        cmd.credit > 0 || due > 0
+        trade_in.credit > 0 || due > 0
     }
 }

@@ -21,7 +21,6 @@ use crate::protocol::orphans::{Link, OrphanWatch, WatchId};
 use crate::protocol::{Finding, Plan, Refusal, Status, TransactionId};
 use crate::sale::Sale;
 
-/// How a watch ends.
 enum Verdict {
     /// The order has passed its value on, so it does not duplicate the new tickets.
     PassedOn,
@@ -53,8 +52,8 @@ impl Sale {
             .any(|(_, it)| matches!(it.status, Status::Reversed { .. }) && it.plan.orders().contains(&own));
         let watch = OrphanWatch { plan: Arc::clone(&plan), is_abandoned };
         self.protocol_mut().orphans.insert(id, watch);
-        let id = (transaction, depth.saturating_add(1));
-        match step(id.1).filter(|_| self.orders.get(order).is_none()) {
+        let id @ (_, next_depth) = (transaction, depth.saturating_add(1));
+        match step(next_depth).filter(|_| self.orders.get(order).is_none()) {
             Some([(peer, _), _]) if peer == event => self.watch_orphan(id, plan),
             Some([(peer, _), _]) => self.send(peer, Message::WatchOrphan { id, plan }),
             None => {}
@@ -71,8 +70,8 @@ impl Sale {
     /// Redoes the trade-ins whose orders have come back. The resolver can hear of an exchange before it hears of the
     /// transaction that made its old order.
     pub(crate) fn retry_lost_trade_ins(&mut self, changes: &mut Vec<Change>) {
-        let due = self.protocol().orphans.iter().filter(|(id, _)| id.1 == 0).filter(|(id, watch)| {
-            watch.step(0).is_some_and(|[(_, order), _]| self.is_paid(order)) && self.is_orphan(id.0)
+        let due = self.protocol().orphans.iter().filter(|((id, depth), watch)| {
+            *depth == 0 && watch.step(0).is_some_and(|[(_, order), _]| self.is_paid(order)) && self.is_orphan(*id)
         });
         for (id, plan) in Vec::from_iter(due.map(|(id, it)| (*id, Arc::clone(&it.plan)))) {
             if let Some(work) = plan.exchange()
@@ -98,8 +97,9 @@ impl Sale {
         self.retry_lost_trade_ins(changes);
         let watches = self.protocol().orphans.iter();
         let decided = watches.filter_map(|(&id, watch)| {
-            let [own, next] = watch.step(id.1)?;
-            Some((id, own.0, self.verdict(own, next, watch.is_abandoned)?))
+            let (_, depth) = id;
+            let [own @ (event, _), next] = watch.step(depth)?;
+            Some((id, event, self.verdict(own, next, watch.is_abandoned)?))
         });
         for (watch @ (id, _), event, verdict) in Vec::from_iter(decided) {
             match verdict {
@@ -133,10 +133,11 @@ impl Sale {
     }
 
     fn verdict(&self, own: Link, next: Link, is_abandoned: bool) -> Option<Verdict> {
-        let (event, order) = own;
+        let ((event, order), (next_event, next_order)) = (own, next);
         if self.orders.get(order).is_some() {
             let mut children = self.purchase(order).into_iter().flat_map(|it| &it.children);
-            if children.any(|(child, _)| *child == next) || next.0 == event && self.orders.get(next.1).is_some() {
+            if children.any(|(child, _)| *child == next) || next_event == event && self.orders.get(next_order).is_some()
+            {
                 return Some(Verdict::PassedOn);
             }
         } else if !is_abandoned && !self.is_money_returned(order) {

@@ -1,5 +1,5 @@
-//! The reads that quote and follow an exchange between dates. They are values, because its events can have different
-//! leaders.
+//! The queries that quote and follow an exchange between events. They are serialisable, because the events can have
+//! different leaders.
 
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
-//! Leads an exchange that a buyer has asked for to its transaction.
+//! Tracks a buyer's request to exchange tickets for another event's, until its transaction begins.
 //!
-//! The request waits in the new event until any difference is paid. That money is parked, and a message asks the old
+//! The request waits in the new event until any difference is paid. That money is set aside, and a message asks the old
 //! event to begin. If the exchange fails at any step, the old event replies, and the new one refunds the money.
 
 use std::collections::BTreeMap;
@@ -44,7 +44,7 @@ struct Request {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// A difference is due, and its payment has the status.
+    /// A difference is due. See its payment for the status.
     HasPayment,
     Deciding,
     Refused {
@@ -153,7 +153,6 @@ impl Sale {
         requests.insert(exchange.trade_in.new_order, request);
     }
 
-    /// Asks the old event to begin the transaction.
     pub(crate) fn send_exchange_request(&mut self, order: OrderId) {
         if let Some(request) = self.exchange_requests_mut().get_mut(&order) {
             request.progress = Some(Progress::Deciding);

@@ -1,9 +1,6 @@
-//! Validates a deal (an exchange, a voucher payment or a resale) and computes the amount due, without changing the
-//! sale.
+//! Validates a deal (an exchange, a voucher payment or a resale), and computes the amount due.
 //!
-//! A `Removal` is a validated plan to take tickets out of an order, with their refund. `owner` is a hold, possibly a
-//! placeholder, that names the new order's buyer, partner and channel. `limit_usage` counts the tickets that limits apply to,
-//! and the places that they occupy.
+//! `owner` is a hold, possibly a placeholder, that names the new order's buyer, partner and channel.
 
 use onsale_core::hold::Hold;
 use onsale_core::ids::{OrderId, PartnerId};
@@ -30,7 +27,6 @@ const FUNDED_ORDERS_MAX: usize = 1_000;
 
 #[must_use]
 pub(crate) struct CheckedDeal {
-    /// The money that is left to pay.
     pub(super) due: i64,
     pub(super) owner: Hold,
     pub(super) trade: Redemption,
@@ -62,7 +58,6 @@ pub(super) enum Redemption {
     },
 }
 
-/// The places that the new order gets.
 pub(super) enum Target {
     Hold(CheckedHold),
     /// Places that are available, or will be once the old tickets are returned.
@@ -164,7 +159,6 @@ impl Sale {
         Ok(plan)
     }
 
-    /// Checks that one more order may be derived from a purchase.
     pub(super) fn check_can_derive_order(&self, old: OrderId) -> Result<(), Rejection> {
         self.check_not_awaiting_group(old)?;
         self.check_relatives(old)?;
@@ -261,7 +255,7 @@ impl Sale {
         let offer = offer.filter(|offer| offer.price == asking).ok_or(Rejection::NotOnOffer)?;
         let is_others_turn =
             self.resale_turn(number).is_some_and(|turn| (turn.partner, turn.buyer) != (owner.partner, owner.buyer));
-        if offer.taker != Some(order) && (is_others_turn || self.has_pending_resale(number, now_ms)) {
+        if offer.buying_order != Some(order) && (is_others_turn || self.has_pending_resale(number, now_ms)) {
             return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.
@@ -292,7 +286,6 @@ impl Sale {
     }
 }
 
-/// Sorts tickets into the order in which `places` lists them.
 pub(super) fn sort_as_requested(tickets: &mut [Ticket], places: &[u16]) {
     tickets.sort_by_cached_key(|ticket| places.iter().position(|it| *it == ticket.number.place));
 }

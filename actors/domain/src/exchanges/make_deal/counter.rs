@@ -1,7 +1,6 @@
-//! Validates the exchanges that staff make at a counter, without changing the sale.
+//! Validates the exchanges that staff make at a counter.
 //!
-//! A `Removal` is a validated plan to take tickets out of an order, with their refund. *House seats* are blocked for
-//! the venue's own use. `is_overridden` means that a manager waives the policy's deadline and fee.
+//! *House seats* are blocked for the venue's own use.
 
 use std::sync::Arc;
 
@@ -48,8 +47,7 @@ impl Sale {
         is_overridden: bool,
         now_ms: u64,
     ) -> Result<Removal, Rejection> {
-        let record = self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
-        let partner = record.partner;
+        let partner = self.orders.get(order).ok_or(Rejection::UnknownOrder)?.partner;
         self.check_not_cancelled()?;
         if is_overridden {
             self.check_can_derive_order(order)?;

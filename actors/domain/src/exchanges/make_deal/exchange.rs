@@ -17,7 +17,7 @@ use crate::sale::after_sale::Fund;
 
 /// One way to price an exchange.
 pub(super) struct Exchange {
-    /// The validated plan to take back the old tickets. Its `worth` is the money that still pays for them.
+    /// The removal of the old tickets. Its `worth` is the money that still pays for them.
     old: Removal,
     price: Option<Price>,
     /// The amount that funds the new order. It is below the price if the old tickets were funded below their price.
@@ -58,11 +58,6 @@ impl Sale {
         }
     }
 
-    fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
-        let primary = self.seating.primary_places(places);
-        self.places_of(&primary).map(|place| place.section).collect()
-    }
-
     /// Applies the price rules that every buyer gets to the list price of explicitly chosen seats.
     pub(super) fn price_named_seats(
         &self,
@@ -97,8 +92,8 @@ impl Sale {
         channel: ChannelId,
         at_ms: u64,
     ) -> Result<Exchange, Rejection> {
-        let (price, prior) = match (fresh, self.price_of_returned(&old)) {
-            (Some(price), prior) if self.has(Feature::ExchangesKeepTerms) => (price, prior.unwrap_or_default()),
+        let (price, old_price) = match (fresh, self.price_of_returned(&old)) {
+            (Some(price), old_price) if self.has(Feature::ExchangesKeepTerms) => (price, old_price.unwrap_or_default()),
             // Without a price list, or before this feature, the new tickets simply cost their separate price.
             (price, _) => {
                 let payable = price.as_ref().map_or(0, |price| price.total);
@@ -116,24 +111,24 @@ impl Sale {
             self.check_exchange(order, &indexes, partner, at_ms, Repricing::Keep)?
         };
         unrepriced.tickets.clone_from(&old.tickets);
-        let carried = self.carry_discounts(unrepriced, &prior, &fresh, channel);
+        let carried = self.carry_discounts(unrepriced, &old_price, &fresh, channel);
         // Option 2 (`fresh`): the new tickets are priced as a separate purchase.
         if let Some(prices) = self.price_list_of(fresh.price.version) {
-            prices.list.inherit_marks(&prior.price, &mut fresh.price, channel);
+            prices.list.inherit_marks(&old_price.price, &mut fresh.price, channel);
         }
-        let fresh = self.with_goodwill(old, &prior.price, fresh.price);
+        let fresh = self.with_goodwill(old, &old_price.price, fresh.price);
         // Choose between the options. An `origin` of 0 means that the old order has none to share, and option 1 must
         // then be strictly cheaper.
         let discount = |price: &Price| sum(price.discounts.iter().map(|it| it.amount));
         let is_better = |carried: &Exchange| {
-            if prior.price.origin == 0 {
+            if old_price.price.origin == 0 {
                 return carried.cost() < fresh.cost();
             }
             // Prefer the carried discounts if they cost no more. Also prefer them if they are unchanged and a fresh
             // price has none, because an exchange that neither gains nor loses a discount must not reprice the other
             // tickets.
             let discounts = [carried, &fresh].map(|it| it.price.as_ref().map_or(0, discount));
-            discounts == [discount(&prior.price), 0] && carried.old.withheld == 0 || carried.cost() <= fresh.cost()
+            discounts == [discount(&old_price.price), 0] && carried.old.withheld == 0 || carried.cost() <= fresh.cost()
         };
         let mut best = carried.filter(is_better).unwrap_or(fresh);
         // Any credit that the new tickets leave unused is refunded only as far as a return would be.
@@ -157,9 +152,9 @@ impl Sale {
         self.round_down_to_step(order, share.min(price.saturating_sub(old.worth)).max(0))
     }
 
-    /// Deducts that share from the cost of the new tickets.
-    fn with_goodwill(&self, old: Removal, prior: &Price, price: Price) -> Exchange {
-        let goodwill = self.goodwill_share(&old, prior.total).min(price.total);
+    /// Deducts `goodwill_share` from the cost of the new tickets.
+    fn with_goodwill(&self, old: Removal, old_price: &Price, price: Price) -> Exchange {
+        let goodwill = self.goodwill_share(&old, old_price.total).min(price.total);
         Exchange { old, payable: price.total.saturating_sub(goodwill), price: Some(price), goodwill }
     }
 
@@ -167,7 +162,7 @@ impl Sale {
     fn carry_discounts(
         &self,
         mut old: Removal,
-        prior: &PriceWithSections,
+        old_price: &PriceWithSections,
         new: &PriceWithSections,
         channel: ChannelId,
     ) -> Option<Exchange> {
@@ -177,8 +172,8 @@ impl Sale {
         let list = &priced.price_list.list;
         let shared_budgets = self.orders.prices()?.shared_budgets(list);
         let date_ms = self.date_of(new.price.at_ms);
-        let mut price = list.carry_over_discounts(prior, new, &newer.list, &shared_budgets, date_ms)?;
-        list.inherit_marks(&prior.price, &mut price, channel);
+        let mut price = list.carry_over_discounts(old_price, new, &newer.list, &shared_budgets, date_ms)?;
+        list.inherit_marks(&old_price.price, &mut price, channel);
         if price.origin > 0 {
             let mut after = self.remaining_tickets(&old);
             after.join(&price, &new.sections);
@@ -192,10 +187,10 @@ impl Sale {
             self.withhold(&mut old, lost.gross(), self.uncovered_discount(order));
         }
         let worth = old.worth;
-        let mut exchange = self.with_goodwill(old, &prior.price, price);
+        let mut exchange = self.with_goodwill(old, &old_price.price, price);
         // A resale below face value or a lost discount lowers what is left to pay, but is never paid out.
         // Example: a ticket of 100 was bought for 70. A new one of 100 then needs 70, and one of 60 still needs 60.
-        let shortfall = prior.price.total.saturating_sub(worth);
+        let shortfall = old_price.price.total.saturating_sub(worth);
         let unpaid = shortfall.saturating_sub(exchange.goodwill);
         let waived = unpaid.min(exchange.payable.saturating_sub(worth)).max(0);
         exchange.payable = exchange.payable.saturating_sub(waived);

@@ -125,9 +125,8 @@ impl Sale {
         let shortest_ms = cheaper.filter_map(|((.., notice_ms), _)| notice_ms).min();
         let mut notices = Vec::new();
         for ((old_price, from_ms, notice_ms), (new_price, to_ms, index)) in pairs {
-            // A ticket gets the shortest notice among those that it inherits and those of the earlier slots that it
-            // left.
-            // Example: moving from a slot in 2 hours to one next week leaves a notice of 2 hours.
+            // A ticket gets the shortest notice that it inherits or that an earlier slot gives it: moving from a slot
+            // in 2 hours to one next week leaves a notice of 2 hours.
             let costs_more = new_price > old_price;
             let starts = [Some(from_ms), earliest_ms.filter(|_| costs_more)];
             let delayed = starts.into_iter().flatten().filter(|start| *start < to_ms);
@@ -145,8 +144,8 @@ impl Sale {
     /// has.
     pub(super) fn resolve_notice_places(&self, order: OrderId, lineage: &mut Lineage) {
         let tickets = self.tickets(order).unwrap_or_default();
-        for (at, _) in &mut lineage.notices_ms {
-            *at = tickets.get(usize::from(*at)).map_or(*at, |ticket| ticket.number.place);
+        for (place, _) in &mut lineage.notices_ms {
+            *place = tickets.get(usize::from(*place)).map_or(*place, |ticket| ticket.number.place);
         }
     }
 
@@ -183,7 +182,7 @@ impl Sale {
         let buyer = self.seating.buyer(old.order.partner, old.order.buyer);
         let sold = self.orders.get(id).map(|it| it.sold);
         if let Some((prices, sold)) = self.orders.prices_mut().zip(sold) {
-            prices.share(sold, &leaving, price, buyer);
+            prices.link_to_successor(sold, &leaving, price, buyer);
         }
         let mut relatives = self.lineage(first).map_or_else(Vec::new, |first| first.relatives.clone());
         relatives.retain(|other| self.is_paid(*other) || self.withheld(*other) > 0);

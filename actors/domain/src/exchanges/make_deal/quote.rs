@@ -17,7 +17,6 @@ use crate::sale::Sale;
 /// The amounts of a deal, in minor units.
 #[derive(Clone, Debug)]
 pub struct DealQuote {
-    /// The amount left to pay.
     pub due: i64,
     /// The amount that the old tickets or the voucher contribute.
     pub credit: i64,
@@ -45,7 +44,6 @@ pub struct ResaleQuote {
 }
 
 impl CheckedDeal {
-    /// Returns the refund to the buyer who makes the deal.
     pub(super) fn refund(&self) -> i64 {
         match &self.trade {
             Redemption::Tickets { old, credit, .. } => old.refund().saturating_sub(*credit),
@@ -55,7 +53,7 @@ impl CheckedDeal {
 }
 
 impl Sale {
-    /// Computes the cost of a deal at `now_ms`. `hold` and `buyer` are as in `MakeDeal`.
+    /// `hold` and `buyer` are as in `MakeDeal`.
     pub fn quote_deal(
         &self,
         deal: &Deal,

@@ -1,7 +1,8 @@
-//! Gives those who wait the first turns at a resale offer: the parties of the list, or the queue of a waiting room.
+//! Reserves a ticket that is offered for resale for one waiting buyer after another (a *turn*), taken from the waiting
+//! list or the waiting room's queue.
 //!
-//! A new offer goes from one to the next, in their order, and each is notified. Once nobody is left to ask, anybody can
-//! buy it. A seller sets the price and offers one ticket at a time, so a party that does not buy keeps its position.
+//! Each is notified, and once nobody is left, anybody can buy it. A seller sets the price and offers one ticket at a
+//! time, so a party that does not buy keeps its position.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +20,6 @@ use super::{HEAD_START_MS, Party};
 use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
 
-/// The offers that are reserved.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResaleTurns {
     turns: Arc<BTreeMap<TicketNumber, ResaleTurn>>,
@@ -60,18 +60,16 @@ impl ResaleTurns {
 }
 
 impl Sale {
-    /// Returns the turn for which an offered ticket is reserved.
     pub fn resale_turn(&self, ticket: TicketNumber) -> Option<&ResaleTurn> {
         self.extensions.resale_turns.turns.get(&ticket)
     }
 
-    /// Returns the offered tickets that are reserved for a buyer.
     pub fn resale_turns_of(&self, partner: PartnerId, buyer: BuyerId) -> impl Iterator<Item = TicketNumber> {
         let turns = self.extensions.resale_turns.turns.iter();
         turns.filter(move |(_, it)| (it.partner, it.buyer) == (partner, buyer)).map(|(ticket, _)| *ticket)
     }
 
-    /// Reserves a new offer for the first who waits. A change of its price leaves a running turn alone.
+    /// Reserves a new offer for the first waiting buyer. A change of its price leaves a running turn alone.
     pub(crate) fn start_resale_turns(&mut self, ticket: TicketNumber) {
         if self.has(Feature::ResaleTurns)
             && self.resale_turn(ticket).is_none()
@@ -134,7 +132,7 @@ impl Sale {
         counts
     }
 
-    /// Finds the next who wants the ticket. They are notified, unless they have a turn at another one already.
+    /// Finds the next buyer who wants the ticket. They are notified, unless they have a turn at another one already.
     fn give_turn(
         &mut self,
         number: TicketNumber,
@@ -170,7 +168,7 @@ impl Sale {
                 && party.wanted.section.is_none_or(|it| it == ticket.place.section)
                 && party.wanted.trip.as_deref().and_then(|stops| line?.trip(stops)) == ticket.trip
                 && !matches!(limit, Err(Rejection::LimitPerBuyer { .. }))
-                && self.can_be_asked(party.visitor, party.partner)
+                && self.can_be_notified(party.visitor, party.partner)
                 && self.check_resellable(ticket, Some(party.channel), self.now_ms).is_ok()
         };
         let waiting = &self.extensions.waitlist.waiting;
@@ -189,17 +187,17 @@ impl Sale {
             self.room.as_ref()?.next_waiting(&mut progress.next_places, |number, partner, id, party| {
                 let buyer = BuyerId(id.0);
                 let turns = counts.get(&(partner, buyer)).copied().unwrap_or(0);
-                self.can_be_asked(number, partner)
+                self.can_be_notified(number, partner)
                     && turns.saturating_add(self.seating.tickets_of_buyer(partner, buyer)) < u32::from(party)
             })?;
         Some((status.number, status.partner, BuyerId(visitor.0)))
     }
 
-    fn can_be_asked(&self, visitor: u32, partner: PartnerId) -> bool {
+    fn can_be_notified(&self, visitor: u32, partner: PartnerId) -> bool {
         self.vault.visitor(visitor).is_some() && self.check_seller(partner).is_ok()
     }
 
-    /// The list does not know who needs such a place.
+    /// Such a place gets no turns, because the list does not know who needs one.
     fn is_for_wheelchair_party(&self, place: SeatRef) -> bool {
         let Some(SectionPlan::Seated { rows, .. }) = self.venue.sections.get(usize::from(place.section)) else {
             return false;

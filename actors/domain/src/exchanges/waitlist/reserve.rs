@@ -33,7 +33,7 @@ impl Party {
         Request {
             partner: self.partner,
             channel: self.channel,
-            key: IdempotencyKey(0),
+            key: IdempotencyKey::NONE,
             hash: 0,
             command: Command::PlaceHold(self.to_hold()),
         }
@@ -119,16 +119,17 @@ impl Sale {
     }
 
     fn reservation_ms(&self, party: &Party, section: u16) -> u64 {
-        let set_ms = self.options().waitlist_reserve_ms.unwrap_or(party.reserve_ms);
-        self.turn_ms(set_ms, self.seating.default_ttl_ms(party.channel).into(), section)
+        let configured_ms = self.options().waitlist_reserve_ms.unwrap_or(party.reserve_ms);
+        self.turn_ms(configured_ms, self.seating.default_ttl_ms(party.channel).into(), section)
     }
 
-    /// Returns `set_ms`, but at most half the time that is left to sell the tickets, so that they can still pass on.
-    /// That never makes it less than `hold_ms`, the time of an ordinary purchase.
-    pub(super) fn turn_ms(&self, set_ms: u64, hold_ms: u64, section: u16) -> u64 {
+    /// Caps `configured_ms` at half the time that is left to sell the tickets, so that they can still pass on, but not
+    /// below `hold_ms`, the time of an ordinary purchase.
+    pub(super) fn turn_ms(&self, configured_ms: u64, hold_ms: u64, section: u16) -> u64 {
         let ends = [self.section_starts_ms(section), self.scheduled_close_ms().unwrap_or(0)];
         let left_ms = ends.into_iter().filter_map(|at_ms| at_ms.checked_sub(self.now_ms)).min();
-        set_ms.min((left_ms.unwrap_or(u64::MAX) >> 1).max(hold_ms))
+        let half_ms = left_ms.unwrap_or(u64::MAX) >> 1;
+        configured_ms.min(half_ms.max(hold_ms))
     }
 
     /// Runs the checks that depend on the party itself, and not on what it wants.
@@ -166,8 +167,8 @@ impl Sale {
         Ok(())
     }
 
-    /// Picks and prices the best places, with the first ticket type that is sold for them. Also
-    /// returns a section that has their start time.
+    /// Picks and prices the best places, with the first ticket type that is sold for them. Also returns a section that
+    /// has their start time.
     fn pick_for(&mut self, party: &Party, supply: &[Supply]) -> Option<(Picked, Option<NewPrice>, u16)> {
         let count = u16::from(party.wanted.tickets);
         let mut choices = vec![Vec::new()];

@@ -11,7 +11,7 @@ use crate::exchanges::waitlist::{PARTIES_MAX, Party, Wanted};
 use crate::orders::vault::{Envelope, Origin, Tag};
 use crate::sale::Sale;
 
-fn inbox(contact: &Envelope) -> Tag {
+fn address_of(contact: &Envelope) -> Tag {
     match contact.tags.mailbox {
         0 => contact.tags.phone,
         mailbox => mailbox,
@@ -35,9 +35,9 @@ impl Sale {
         if wanted.tickets == 0 {
             return Err(Rejection::EmptyHold);
         }
-        let is_same_inbox = |other: &Envelope| inbox(other) == inbox(contact);
+        let has_same_address = |other: &Envelope| address_of(other) == address_of(contact);
         if let Some(place) = self.waitlist_places().find(|it| [it.party.id, it.party.hold].contains(&hold)) {
-            let is_retry = place.party.partner == request.partner && is_same_inbox(&place.contact.envelope);
+            let is_retry = place.party.partner == request.partner && has_same_address(&place.contact.envelope);
             return if is_retry { success() } else { Err(Rejection::HoldIdInUse) };
         }
         let (visitor, partner, channel) = (self.vault.total_stored(), request.partner, request.channel);
@@ -46,7 +46,7 @@ impl Sale {
         check_len(self.waitlist_places().count().saturating_add(1), PARTIES_MAX)?;
 
         self.checks_passed = true;
-        let existing = self.waitlist_places().find(|it| is_same_inbox(&it.contact.envelope));
+        let existing = self.waitlist_places().find(|it| has_same_address(&it.contact.envelope));
         if let Some(place) = existing {
             party.visitor = place.party.visitor;
             // Anybody can type an address, so an existing place stays, and its link is sent again. However, a stranger

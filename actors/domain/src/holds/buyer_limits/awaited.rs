@@ -14,45 +14,46 @@ use crate::orders::till::HOUSE_BOX_OFFICE;
 use crate::orders::vault::Tag;
 use crate::sale::Sale;
 
-/// In `VaultEntry::counted`, marks the contact of a checkout whose partner asked for the limits. It is no address.
-pub(crate) const CAPPED: Tag = 1;
+/// In `VaultEntry::counted`, marks the contact of a checkout whose partner asked for the limits. It is not an address.
+pub(crate) const LIMITS_MARKER: Tag = 1;
 
-const PER_BUYER: u32 = 10;
-const PERCENT: u32 = 20;
+const DEFAULT_PER_BUYER: u32 = 10;
+const DEFAULT_PERCENT: u32 = 20;
 
 impl Sale {
     /// Returns the number of awaited places if they are so close to the cap that buyers are refused, and otherwise 0.
     pub fn awaited_places_at_cap(&self) -> u32 {
         let (awaited, max) = (self.awaited_places(), self.awaited_places_max());
         let large_order = self.awaited_per_buyer().min(max.div_ceil(2));
-        let is_capped = (self.has(Feature::PartnersAwaitedCap) || self.vault.order_count_for_address(CAPPED) > 0)
+        let is_capped = (self.has(Feature::PartnersAwaitedCap)
+            || self.vault.order_count_for_address(LIMITS_MARKER) > 0)
             && self.options().limits.awaited_percent != Some(100);
         if is_capped && awaited.saturating_add(large_order) > max { awaited } else { 0 }
     }
 
     /// Returns whether the caps let a hold start to wait. Concurrent checkouts may all have passed `check_buyer`.
     pub(crate) fn may_wait(&self, order: OrderId, hold: &Hold) -> bool {
-        let Some(inbox) = self.vault.checked_inbox(order) else {
+        let Some(email) = self.vault.limited_email(order) else {
             // The box office's staff decide for themselves.
             let is_exempt = !self.has(Feature::PartnersAwaitedCap) || hold.partner == HOUSE_BOX_OFFICE;
             return is_exempt || self.has_room_to_wait(hold);
         };
         let new = Claim { is_awaited: true, ..self.hold_claim(order, hold) };
-        let mut others = self.claims_beside(&new, hold.partner, inbox);
+        let mut others = self.other_claims(&new, hold.partner, email);
         others.retain(|it| it.is_awaited);
         !matches!(self.check_claim(&new, &others), Err(Rejection::TransferLimit { .. })) && self.has_room_to_wait(hold)
     }
 
     pub(super) fn has_room_to_wait(&self, hold: &Hold) -> bool {
         let max = self.awaited_places_max();
-        // The first test spares most checkouts the count.
+        // The cheap first test lets most checkouts skip counting the awaited places.
         self.seating.seats_in(SeatState::Held) <= max
             || self.seating.is_corporate(hold.channel)
             || self.awaited_places().saturating_add(hold.seats.seats()) <= max
     }
 
     pub(super) fn awaited_per_buyer(&self) -> u32 {
-        self.options().limits.awaited_per_buyer.unwrap_or(PER_BUYER)
+        self.options().limits.awaited_per_buyer.unwrap_or(DEFAULT_PER_BUYER)
     }
 
     fn awaited_places(&self) -> u32 {
@@ -68,7 +69,7 @@ impl Sale {
         let places = self.seating.seats_total().saturating_sub(self.seating.seats_in(SeatState::Blocked));
         let share = |percent: u32| places.saturating_mul(percent).div_ceil(100);
         // By default, a family can pay by transfer even in a very small house.
-        let default = share(PERCENT).max(share(50).min(PER_BUYER));
+        let default = share(DEFAULT_PERCENT).max(share(50).min(DEFAULT_PER_BUYER));
         self.options().limits.awaited_percent.map_or(default, share)
     }
 }

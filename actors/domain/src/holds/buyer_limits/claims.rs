@@ -9,7 +9,7 @@ use onsale_core::orders::{Deal, ExpiredHold, Payment, Stage};
 use onsale_core::price::Price;
 use onsale_core::rejection::Rejection;
 
-use super::Inbox;
+use super::EmailTags;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
 
@@ -33,16 +33,18 @@ pub(super) struct Discount<'a> {
     pub rule: u8,
     pub id: &'a str,
     pub uses_max: Option<u32>,
+    /// A return gives the use back.
+    reopens: bool,
 }
 
-/// How firmly an order counts against an inbox, from most to least.
+/// How firmly an order counts against a person, from most to least.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Standing {
     /// It is paid, or money is on its way.
     Firm,
     /// It has moved to another address. It may be a stranger's, so it does not stop the verified owner.
     Readdressed,
-    /// The verified owner of the inbox may cancel it.
+    /// The verified owner of the address may cancel it.
     Unpaid,
     /// Its hold has expired, but late money could still buy the seats.
     Expired,
@@ -86,9 +88,9 @@ impl Claim<'_> {
 }
 
 impl Sale {
-    /// Returns the inbox's other claims, firmest and oldest first. Paid orders of all partners count.
-    pub(super) fn claims_beside(&self, new: &Claim<'_>, partner: PartnerId, inbox: Inbox) -> Vec<Claim<'_>> {
-        let tags = [inbox.mailbox, inbox.mail].into_iter();
+    /// Returns the person's other claims, firmest and oldest first. Paid orders of all partners count.
+    pub(super) fn other_claims(&self, new: &Claim<'_>, partner: PartnerId, email: EmailTags) -> Vec<Claim<'_>> {
+        let tags = [email.mailbox, email.mail].into_iter();
         let numbers = BTreeSet::from_iter(tags.flat_map(|tag| self.vault.tagged(tag, 0)));
         let (mut claims, mut orders) = (Vec::new(), BTreeSet::new());
         for entry in numbers.iter().filter_map(|number| self.vault.get(*number)) {
@@ -107,7 +109,7 @@ impl Sale {
             }
             Some(claim)
         }));
-        for (order, hold) in self.erased_orders(inbox) {
+        for (order, hold) in self.erased_orders(email) {
             if self.orders.get(order).is_some() {
                 claims.extend(self.exchange_family(order).into_iter().filter_map(|it| self.order_claim(it)));
             } else if self.payment(order).is_none_or(|it| it.partner == partner) {
@@ -134,7 +136,7 @@ impl Sale {
             is_awaited: !is_pinned
                 && self.seating.is_overlong(hold)
                 && (!self.is_waitlist_hold(hold) || self.payment(order).is_some_and(|it| it.is_processing())),
-            discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it, false)),
+            discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it)),
             standing: if is_pinned || self.payment(order).is_some_and(has_money) {
                 Standing::Firm
             } else {
@@ -146,6 +148,8 @@ impl Sale {
     pub(super) fn order_claim(&self, order: OrderId) -> Option<Claim<'_>> {
         let sold = self.sold_seats(order)?;
         let price = self.orders.price_of(order).filter(|_| !self.is_second_hand(order));
+        let mut discounts = price.map_or_else(Vec::new, |it| self.discounts_in(it));
+        discounts.retain(|discount| !(sold.is_returned && discount.reopens));
         Some(Claim {
             order,
             hold: None,
@@ -153,7 +157,7 @@ impl Sale {
             channel: sold.channel,
             tickets: if sold.is_returned { 0 } else { self.seating.limit_usage(&sold.seats).tickets },
             is_awaited: false,
-            discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it, sold.is_returned)),
+            discounts,
             standing: Standing::Firm,
         })
     }
@@ -185,24 +189,19 @@ impl Sale {
     fn expired_claim(&self, order: OrderId, channel: ChannelId, expired: &ExpiredHold) -> Claim<'_> {
         Claim {
             tickets: self.seating.limit_usage(&expired.seats).tickets,
-            discounts: self.discounts_in(&expired.price, false),
+            discounts: self.discounts_in(&expired.price),
             standing: Standing::Expired,
             ..Claim::resale(order, channel)
         }
     }
 
-    /// Returns the rules that a price uses. After a return, those that do not reopen stay used.
-    fn discounts_in(&self, price: &Price, is_returned: bool) -> Vec<Discount<'_>> {
+    fn discounts_in(&self, price: &Price) -> Vec<Discount<'_>> {
         let list = self.orders.list_of(price);
         let by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
-        Vec::from_iter(by_rule.filter_map(|off| {
-            let rule = off.first()?.rule;
+        Vec::from_iter(by_rule.filter_map(|uses| {
+            let rule = uses.first()?.rule;
             let limits = list?.limits.get(usize::from(rule))?;
-            (!is_returned || !limits.reopens).then_some(Discount {
-                rule,
-                id: &limits.id,
-                uses_max: limits.uses_per_buyer,
-            })
+            Some(Discount { rule, id: &limits.id, uses_max: limits.uses_per_buyer, reopens: limits.reopens })
         }))
     }
 }

@@ -9,22 +9,22 @@ use onsale_core::promo_codes::CodeState;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{CommandResult, success};
-use crate::holds::buyer_limits::Inbox;
+use crate::holds::buyer_limits::EmailTags;
 use crate::sale::Sale;
 
 impl Sale {
-    /// `buyer_inbox` identifies the buyer. `used_elsewhere` lists the price rules that they have used up in other events.
+    /// `used_elsewhere` lists the price rules that the buyer has used up in other events.
     pub(crate) fn drop_used_discounts(
         &mut self,
         partner: PartnerId,
         id: HoldId,
-        buyer_inbox: Inbox,
+        email: EmailTags,
         used_elsewhere: &[u8],
     ) -> CommandResult {
         let held = self.seating.check_hold(id, partner)?;
         self.orders.check_no_open_payment(id)?;
         let hold = held.hold();
-        let mut used = self.used_discounts(hold, buyer_inbox);
+        let mut used = self.used_discounts(hold, email);
         used.extend(used_elsewhere);
         if used.is_empty() {
             return success();
@@ -35,6 +35,7 @@ impl Sale {
         let mut price = Price::clone(prices.hold_price(id).ok_or(Rejection::NoPrices)?);
         let list = prices.list(price.version);
         for rule in used {
+            // Bit N stands for rule N.
             price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
             for code in price.codes.all_mut() {
                 if list.and_then(|it| code.target.rule_in(&it.list)) == Some(rule) {

@@ -11,7 +11,7 @@ use onsale_core::promo_codes::{Target, TargetKind};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use super::Inbox;
+use super::EmailTags;
 use super::claims::{Claim, Standing};
 use crate::protocol::Serial;
 use crate::sale::Sale;
@@ -29,7 +29,7 @@ pub struct Purchase {
     pub is_verified: bool,
 }
 
-/// What a purchase asks of the limits per buyer.
+/// What a purchase would use of the limits per buyer, with those limits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Demand {
     pub tickets: u32,
@@ -73,7 +73,7 @@ impl Demand {
 
     /// Returns the rules of which the person has no use left. A purchase for several events is one use.
     pub fn used_up(&self, usage: &Usage) -> Vec<u8> {
-        let uses = |id: &str| usage.discounts.iter().filter(|it| it.0 == id).count();
+        let uses = |id: &str| usage.discounts.iter().filter(|(rule_id, _)| rule_id == id).count();
         Vec::from_iter(self.discounts.iter().filter(|it| uses(&it.id) >= it.uses_max as usize).map(|it| it.rule))
     }
 }
@@ -96,20 +96,20 @@ impl Sale {
             let offer = offer.map(|(_, offer, _)| offer);
             Some(LimitedDiscount { rule: discount.rule, id: target.id, uses_max: discount.uses_max?, offer })
         }));
-        let tickets_max = if self.seating.is_corporate(claim.channel) { 0 } else { self.inbox_limit() };
+        let tickets_max = if self.seating.is_corporate(claim.channel) { 0 } else { self.person_limit() };
         Some(Demand { tickets: claim.tickets, tickets_max, discounts })
     }
 
-    /// Adds up what these inboxes have here, paid or not, apart from the purchase itself.
-    pub fn usage_beside(&self, purchase: &Purchase, inboxes: &[Inbox]) -> Usage {
+    /// Adds up what these addresses have bought here, paid or not, apart from the purchase itself.
+    pub fn usage_beside(&self, purchase: &Purchase, emails: &[EmailTags]) -> Usage {
         let own = Claim { hold: purchase.hold, ..Claim::resale(purchase.order, purchase.channel) };
         let (mut usage, mut orders) = (Usage::default(), BTreeSet::new());
-        for inbox in inboxes {
-            for claim in self.claims_beside(&own, purchase.partner, *inbox) {
-                let is_spared = purchase.is_verified
-                    && (claim.standing == Standing::Readdressed || self.may_be_strangers(&claim, *inbox));
+        for email in emails {
+            for claim in self.other_claims(&own, purchase.partner, *email) {
+                let is_ignored = purchase.is_verified
+                    && (claim.standing == Standing::Readdressed || self.may_be_from_stranger(&claim, *email));
                 let is_own = claim.hold.is_some_and(|it| purchase.other_holds.contains(&it));
-                if is_spared || is_own || !orders.insert(claim.order) {
+                if is_ignored || is_own || !orders.insert(claim.order) {
                     continue;
                 }
                 if !self.seating.is_corporate(claim.channel) {

@@ -47,6 +47,7 @@ impl Sale {
         let arrival = Arrival { visitor, partner: request.partner, channel: request.channel, class, party };
         let is_first = self.room().is_some_and(|room| room.visitor_counts().joined == 0);
         let done = self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))?;
+        // Record the visitors' channels for `tickets_for_visitors`, but only if the list has been kept from the start.
         if self.has(Feature::QueueQuotas) && (is_first || !self.after_sale_header().room_options.channels.is_empty()) {
             self.after_sale.header.room_options.channels.insert(request.channel);
         }

@@ -1,7 +1,7 @@
 //! `OpenRoom`: adds a waiting room to an announced sale. The sale opens when the room does.
 
 use onsale_core::features::Feature;
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::Done;
 use onsale_core::rejection::{Phase, Rejection};
 use onsale_core::waiting_room::{Plan, WaitingRoom};
 
@@ -23,6 +23,6 @@ impl Sale {
         let room = WaitingRoom::new(self.hash_seed, plan.clone())?.with_partner_scoped_keys(own_keys);
         self.checks_passed = true;
         self.room = Some(Box::new(room));
-        Ok(self.done(0, SeatRuns::default()))
+        Ok(self.done_without_seats())
     }
 }

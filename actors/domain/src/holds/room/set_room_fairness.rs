@@ -1,8 +1,9 @@
-//! `SetRoomFairness`: switches a waiting room's ordinary defences against touts on or off.
+//! `SetRoomFairness`: switches a waiting room's defences against ticket touts on or off.
 //!
-//! A fair room has a slow lane, limits each visitor and each inbox to the tickets of one pass, and can shrink its passes
-//! when tickets are scarce. The slow lane stays when fairness is switched off, because visitors may be waiting in it. Either way, a
-//! room that nobody has joined yet starts to list aliases instead of visitor IDs in its evidence.
+//! A fair room has a slow lane, limits each visitor and each email address to the tickets of one pass, and can shrink
+//! its passes when tickets are scarce. The slow lane stays when fairness is switched off, because visitors may be
+//! waiting in it. Either way, a room that nobody has joined yet starts to list aliases instead of visitor IDs in its
+//! evidence.
 
 use onsale_core::rejection::Rejection;
 

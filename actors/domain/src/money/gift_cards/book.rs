@@ -1,4 +1,4 @@
-//! The organiser's side: it adds up the events' entries, and decides their reservations.
+//! The organiser's book of gift cards: it adds up the entries that events report, and grants their reservations.
 //!
 //! If an event has lost data, the book forgets the lost credits but keeps the lost debits. Money is therefore never
 //! available twice, and is right again once the orders are reinstated.
@@ -45,7 +45,7 @@ pub(super) struct Book {
     /// After a loss of data, nothing is decided until these events have reported.
     awaited: BTreeSet<SaleId>,
     /// The cards that have changed since the last decisions.
-    changed: BTreeSet<CardKey>,
+    pub changed: BTreeSet<CardKey>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,7 +105,7 @@ impl Book {
         self.events.insert(event);
         if report.is_complete {
             let known = report.entries.iter().map(|(id, _)| *id).collect();
-            self.forget_others(event, &known, report.is_test);
+            self.forget_unreported(event, &known, report.is_test);
         }
         for &(id @ (order, key), mut entry) in &report.entries {
             let old = self.entries.get((key, (event, order))).unwrap_or_default();
@@ -160,7 +160,7 @@ impl Book {
     }
 
     /// Handles the entries that an event no longer has. A reset in test mode also gives back what was spent.
-    fn forget_others(&mut self, event: SaleId, known: &BTreeSet<EntryId>, is_test: bool) {
+    fn forget_unreported(&mut self, event: SaleId, known: &BTreeSet<EntryId>, is_test: bool) {
         self.awaited.remove(&event);
         let all = (event, (OrderId(0), 0))..=(event, (OrderId(u128::MAX), u128::MAX));
         let lost = self.by_event.range(all).filter(|(_, id)| !known.contains(id));
@@ -252,8 +252,8 @@ impl Batch {
 }
 
 impl Sale {
-    fn change_gift_book(&mut self, is_test: bool, change: impl FnOnce(&mut Book, &mut Outbox)) {
-        let suspends = self.has(onsale_core::features::Feature::SuspendedTickets);
+    pub(super) fn change_gift_book(&mut self, is_test: bool, change: impl FnOnce(&mut Book, &mut Outbox)) {
+        let suspends_payments = self.has(onsale_core::features::Feature::SuspendedTickets);
         let Ok(organiser) = self.organiser_mut() else {
             return;
         };
@@ -264,7 +264,7 @@ impl Sale {
             && let Some(key) = book.changed.pop_first()
         {
             book.decide(key, &mut outbox);
-            if suspends {
+            if suspends_payments {
                 book.suspend_payments(key, &mut outbox);
             }
         }
@@ -295,7 +295,7 @@ impl Sale {
     fn forget_gift_event_in(&mut self, is_test: bool, event: SaleId) {
         self.change_gift_book(is_test, |book, _| {
             book.events.remove(&event);
-            book.forget_others(event, &BTreeSet::new(), is_test);
+            book.forget_unreported(event, &BTreeSet::new(), is_test);
         });
     }
 
@@ -340,48 +340,8 @@ impl Sale {
         }
     }
 
-    fn gift_card_key(&self, is_test: bool, number: u32) -> Result<CardKey, Rejection> {
+    pub(super) fn gift_card_key(&self, is_test: bool, number: u32) -> Result<CardKey, Rejection> {
         let book = self.organiser().map(|it| it.gift_cards.book(is_test));
         book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)
-    }
-
-    pub(crate) fn set_gift_card_honoured(
-        &mut self,
-        is_test: bool,
-        number: u32,
-        is_honoured: bool,
-    ) -> Result<(), Rejection> {
-        let key = self.gift_card_key(is_test, number)?;
-        self.change_gift_book(is_test, |book, _| {
-            if let Some(card) = book.cards.get(key) {
-                book.cards.set(key, Card { is_honoured, ..card });
-                book.changed.insert(key);
-            }
-        });
-        Ok(())
-    }
-
-    pub(crate) fn set_gift_card_blocked(
-        &mut self,
-        is_test: bool,
-        number: u32,
-        is_blocked: bool,
-    ) -> Result<(), Rejection> {
-        let key = self.gift_card_key(is_test, number)?;
-        let revokes = is_blocked && self.has(onsale_core::features::Feature::BlockedReservations);
-        self.change_gift_book(is_test, |book, outbox| {
-            if let Some(card) = book.cards.get(key) {
-                book.cards.set(key, Card { is_blocked, ..card });
-                book.changed.insert(key);
-            }
-            // A thief could otherwise keep the money reserved for days, with a bank transfer for the rest.
-            for ((event, order), entry) in book.entries_of(key).filter(|(_, it)| revokes && it.reserved() > 0) {
-                if let Some(reservation) = entry.reservation.filter(|it| it.hold.is_some()) {
-                    let reply = Reply::Revoked { request: reservation.request };
-                    outbox.push((event, Message::GiftCardReply { id: (order, key), reply }));
-                }
-            }
-        });
-        Ok(())
     }
 }

@@ -18,9 +18,9 @@ use crate::sale::after_sale::{FundSource, voucher_key};
 /// It has no 0, 1, I or O, which are easily confused. Sixteen characters make 80 bits.
 const ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
 
-fn spell(hash: u128) -> String {
+fn code_from_hash(hash: u128) -> String {
     let bytes = hash.to_le_bytes();
-    let letter = |byte: &u8| ALPHABET.get(usize::from(byte & 31)).copied().map(char::from);
+    let letter = |byte: &u8| ALPHABET.get(usize::from(byte & 0b1_1111)).copied().map(char::from);
     let groups = bytes.chunks(4).map(|it| String::from_iter(it.iter().filter_map(letter)));
     Vec::from_iter(groups).join("-")
 }
@@ -32,7 +32,7 @@ impl Entry {
 }
 
 impl Sale {
-    /// Returns the code of the card that a ticket is, and its value when it was sold.
+    /// Returns the code and original value of a card that was sold as a ticket.
     pub fn sold_gift_card(&self, ticket: &Ticket) -> Option<(String, i64)> {
         let id = self.sold_card_id(ticket)?;
         let entry = self.gift_entry(id)?;
@@ -43,7 +43,7 @@ impl Sale {
         Some((code?, entry.credited))
     }
 
-    /// Gives the card that a ticket is, if any, a new code. It keeps its balance and its reservations.
+    /// If a ticket is a card, replaces its code. It keeps its balance and its reservations.
     pub(crate) fn replace_gift_code(&mut self, ticket: &Ticket) {
         if let Some(id) = self.sold_card_id(ticket)
             && let Some(entry) = self.gift_entry(id)
@@ -57,7 +57,7 @@ impl Sale {
 
     fn later_gift_code(&self, id: EntryId, generation: u32) -> Option<String> {
         let secret = self.gift_cards()?.secret?;
-        Some(spell(hash_key((secret, (id, generation)).to_bytes())))
+        Some(code_from_hash(hash_key((secret, (id, generation)).to_bytes())))
     }
 
     /// Returns the code of the card that was issued for an order's refunds, and their total.
@@ -77,7 +77,7 @@ impl Sale {
     /// `place` is `None` for the card of a refund.
     pub(crate) fn gift_code(&self, order: OrderId, place: Option<u16>) -> Option<String> {
         let secret = (self.gift_cards()?.secret?, self.rules().test_mode);
-        Some(spell(hash_key((secret, (order, place)).to_bytes())))
+        Some(code_from_hash(hash_key((secret, (order, place)).to_bytes())))
     }
 
     pub(crate) fn sold_card_id(&self, ticket: &Ticket) -> Option<EntryId> {
@@ -85,7 +85,7 @@ impl Sale {
         Some((ticket.order, voucher_key(&self.gift_code(ticket.order, Some(place))?)))
     }
 
-    /// Refuses what would pay for sold cards, or pass them on, without asking whether they are spent.
+    /// Guards the operations that would pay for or transfer a sold card without checking whether it is spent.
     pub(crate) fn check_not_gift_cards(&self) -> Result<(), Rejection> {
         if self.sells_gift_cards() {
             return Err(Rejection::NotForGiftCards);
@@ -95,7 +95,7 @@ impl Sale {
 
     pub(crate) fn start_selling_gift_cards(&mut self) {
         self.gift_cards_mut().is_selling = true;
-        self.report_gift_entries(Vec::new(), false);
+        self.report_gift_entries(Vec::new());
     }
 
     /// Changes an entry at the organiser's expense, or for its benefit.
@@ -128,7 +128,7 @@ impl Sale {
             valid.push((id, code, value.unwrap_or(0)));
         }
         for (id, entry) in self.gift_entries_of(order) {
-            if entry.kind == EntryKind::Sale && valid.iter().all(|it| it.0 != id) {
+            if entry.kind == EntryKind::Sale && valid.iter().all(|(valid_id, ..)| *valid_id != id) {
                 self.change_issued_card(id, |it| {
                     (it.debited, it.is_disputed, it.reservation) = (it.credited, false, None);
                 });
@@ -136,7 +136,7 @@ impl Sale {
         }
         // A partial refund at the provider comes off the remaining cards in proportion.
         let mut refunded = self.recorded_money(order).map_or(0, |it| it.goodwill);
-        let (mut total, is_disputed) = (sum(valid.iter().map(|it| it.2)), self.is_disputed(order));
+        let (mut total, is_disputed) = (sum(valid.iter().map(|(.., value)| *value)), self.is_disputed(order));
         for (id, code, value) in valid {
             let part = prorate(refunded, value, total).min(value);
             (refunded, total) = (refunded.saturating_sub(part), total.saturating_sub(value));
@@ -192,10 +192,10 @@ impl Sale {
         FundSource::Voucher { key }
     }
 
-    pub(super) fn write_off_gift_card(&mut self, id: EntryId, total: i64) {
+    pub(super) fn write_off_gift_card(&mut self, id @ (order, _): EntryId, total: i64) {
         self.change_issued_card(id, |it| it.written_off = total.min(it.debited).max(0));
-        let cause = if id.0 == NO_ORDER { Cause::Transfer } else { Cause::Dispute };
-        self.post(cause, id.0);
+        let cause = if order == NO_ORDER { Cause::Transfer } else { Cause::Dispute };
+        self.post(cause, order);
     }
 
     pub(crate) fn check_gift_card_import(&self, organiser: SaleId, key: CardKey) -> Result<(), Rejection> {

@@ -85,7 +85,7 @@ impl CardView {
 
     pub fn reserved_for(&self, event: SaleId, hold: Option<HoldId>) -> i64 {
         let is_for_hold = |entry: &Entry| entry.reservation.is_some_and(|it| hold.is_some() && it.hold == hold);
-        let own = self.entries.iter().filter(|(source, it)| source.0 == event && is_for_hold(it));
+        let own = self.entries.iter().filter(|((sale, _), it)| *sale == event && is_for_hold(it));
         sum(own.map(|(_, it)| it.reserved()))
     }
 

@@ -1,4 +1,4 @@
-//! What resets, restores and reinstatements do to an event's entries, and the invariants that they keep.
+//! Keeps an event's gift-card entries correct through a test reset, a restore and the reinstatement of lost orders.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,11 +6,11 @@ use std::sync::Arc;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::violation::InvariantReporter;
 
-use super::{EntryId, GiftCards, NO_ORDER};
+use super::{EntryId, GiftCards, NO_ORDER, Report};
+use crate::command::Message;
 use crate::sale::Sale;
 
 impl GiftCards {
-    /// Returns what remains when the event loses its orders.
     pub fn without_orders(&self) -> Arc<GiftCards> {
         Arc::new(GiftCards {
             organiser: self.organiser,
@@ -30,14 +30,14 @@ impl GiftCards {
     pub fn keep_later(&mut self, later: &GiftCards) {
         self.keep_settings(later);
         self.frozen_vouchers.extend(&later.frozen_vouchers);
-        for (id, entry) in later.entries() {
-            if id.0 == NO_ORDER && entry.net() > 0 {
-                self.frozen_vouchers.insert(id.1);
+        for ((order, key), entry) in later.entries() {
+            if order == NO_ORDER && entry.net() > 0 {
+                self.frozen_vouchers.insert(key);
             }
         }
         for (id, mut entry) in Vec::from_iter(self.entries()) {
             entry.new_code = entry.new_code.max(later.entries.get(id).and_then(|it| it.new_code));
-            // This also thaws what was a card at the restore point.
+            // This also unfreezes a voucher that was already a card at the restore point.
             self.store(id, entry);
         }
     }
@@ -51,7 +51,7 @@ impl GiftCards {
     /// Brings back what has happened to the entries of `orders` since `base`. The resolver reports them afterwards.
     pub fn reinstate(&mut self, base: Option<&GiftCards>, recorded: &GiftCards, orders: &BTreeSet<OrderId>) {
         self.keep_settings(recorded);
-        for (id, mut entry) in recorded.entries().filter(|(id, _)| orders.contains(&id.0)) {
+        for (id, mut entry) in recorded.entries().filter(|((order, _), _)| orders.contains(order)) {
             let current = self.entries.get(id).unwrap_or_default();
             if entry == current || Some(entry) == base.and_then(|it| it.entries.get(id)) {
                 continue;
@@ -80,7 +80,9 @@ impl GiftCards {
 impl Sale {
     pub(crate) fn reset_gift_cards(&mut self) {
         self.extensions.gift_cards = self.gift_cards().map(GiftCards::without_orders);
-        self.report_gift_entries(Vec::new(), true);
+        if let Some(organiser) = self.gift_cards().map(|it| it.organiser) {
+            self.recount_gift_cards(organiser);
+        }
     }
 
     pub(crate) fn restate_gift_cards(&mut self) {
@@ -94,8 +96,8 @@ impl Sale {
     pub(crate) fn recount_gift_cards(&mut self, organiser: SaleId) {
         self.drop_orphaned_reservations();
         let own = self.gift_cards().filter(|it| it.organiser == organiser);
-        let entries = own.into_iter().flat_map(GiftCards::entries).collect();
-        self.report_gift_entries_to(organiser, entries, true);
+        let report = self.gift_report(own.into_iter().flat_map(GiftCards::entries).collect());
+        self.send(organiser, Message::GiftCardReport { report: Report { is_complete: true, ..report } });
     }
 
     /// A restore can remove a hold without a command.
@@ -106,12 +108,12 @@ impl Sale {
         }
     }
 
-    pub(crate) fn check_gift_cards(&self, claim: &mut InvariantReporter<'_>) {
+    pub(crate) fn check_gift_cards(&self, report: &mut InvariantReporter<'_>) {
         let Some(cards) = self.gift_cards() else {
             return;
         };
         let mut rebuilt = Arc::unwrap_or_clone(cards.without_orders());
         cards.entries().for_each(|(id, entry)| rebuilt.store(id, entry));
-        claim("gift card reservations are indexed", rebuilt == *cards, String::new());
+        report("gift card reservations are indexed", rebuilt == *cards, String::new());
     }
 }

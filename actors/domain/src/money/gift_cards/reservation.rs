@@ -37,8 +37,9 @@ impl Sale {
 
     /// Returns the card that is reserved for a hold and its future order, and the amount.
     pub(crate) fn reserved_gift_card(&self, hold: HoldId, order: OrderId) -> Option<(CardKey, i64)> {
-        let id = self.gift_cards()?.holds.get(hold).filter(|id| id.0 == order)?;
-        Some((id.1, self.gift_entry(id)?.reserved())).filter(|(_, amount)| *amount > 0)
+        let id @ (reserved_for, key) = self.gift_cards()?.holds.get(hold)?;
+        let amount = self.gift_entry(id)?.reserved();
+        (reserved_for == order && amount > 0).then_some((key, amount))
     }
 
     /// Takes reserved money from a card, and drafts it.
@@ -51,7 +52,7 @@ impl Sale {
         Some(Fund { source: FundSource::Voucher { key }, amount })
     }
 
-    /// Succeeds if the organiser has granted `limit`. Otherwise it asks for that.
+    /// Succeeds if the organiser has granted `limit`. Otherwise it requests it.
     pub(crate) fn request_gift_reservation(
         &mut self,
         id: EntryId,
@@ -84,7 +85,7 @@ impl Sale {
         Err(rejection)
     }
 
-    /// Succeeds if a restored hold has the reservation that it had before it expired. Otherwise it asks for that.
+    /// Succeeds if a restored hold has the reservation that it had before it expired. Otherwise it requests it.
     pub(crate) fn reserve_gift_card_again(
         &mut self,
         hold: HoldId,
@@ -106,7 +107,7 @@ impl Sale {
     /// Ends a hold's reservation, unless it is for the order `kept`.
     pub(crate) fn release_gift_card(&mut self, hold: HoldId, kept: Option<OrderId>) {
         let id = self.gift_cards().and_then(|it| it.holds.get(hold));
-        if let Some(id) = id.filter(|id| Some(id.0) != kept) {
+        if let Some(id) = id.filter(|(order, _)| Some(*order) != kept) {
             self.end_gift_reservation(id);
         }
     }

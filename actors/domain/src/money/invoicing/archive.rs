@@ -79,7 +79,7 @@ pub struct Filing {
     pub history: History,
     /// The name for the history's series, if it has none yet.
     pub series: String,
-    /// The new documents of each order, after the number that it has already. Those with another count are ignored,
+    /// For each order: how many documents it has already, and its new ones. If the count is wrong they are ignored,
     /// which makes a repeat harmless.
     pub orders: Vec<(u32, Vec<Record>)>,
 }
@@ -199,13 +199,13 @@ impl Query for ListInvoices {
     }
 
     fn run_with_vault(&self, organiser: &Organiser, vault: &Vault) -> Self::Output {
-        let (first, last) = (self.first, self.last);
-        if first > last {
+        let ((first_day, first_index), (last_day, last_index)) = (self.first, self.last);
+        if self.first > self.last {
             return (Vec::new(), None);
         }
-        let mut entries = organiser.invoices.days.range(first.0..=last.0).flat_map(|(&day, entries)| {
-            let start = if day == first.0 { first.1 } else { 0 };
-            let end = if day == last.0 { last.1.saturating_add(1) } else { u32::MAX };
+        let mut entries = organiser.invoices.days.range(first_day..=last_day).flat_map(|(&day, entries)| {
+            let start = if day == first_day { first_index } else { 0 };
+            let end = if day == last_day { last_index.saturating_add(1) } else { u32::MAX };
             (start..end.min(entries.len() as u32))
                 .filter_map(move |index| Some(((day, index), entries.get(index as usize)?)))
         });

@@ -1,4 +1,5 @@
-//! Finds the orders that have documents to file, and decides which documents those are.
+//! Finds the invoices and credit notes that the leader has yet to *file* (have the organiser number and archive). An
+//! *advance* invoice is one for a hold that awaits a bank transfer.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -84,7 +85,7 @@ impl Sale {
         }
         let unpaid = orders.iter().copied().filter(|order| {
             self.orders.get(*order).is_none()
-                && (self.billed_checkout(*order).is_some() || open_advance(self.filed_invoices(*order)).is_some())
+                && (self.billed_checkout(*order).is_some() || current_advance(self.filed_invoices(*order)).is_some())
         });
         *cursor =
             Cursor { epoch, outbox: self.outbox_len(), vault: self.vault.total_stored(), unpaid: unpaid.collect() };
@@ -117,7 +118,7 @@ impl Sale {
         // The balances differ if the advance invoice was for another customer, or if a restore has undone a document.
         let is_consistent = || balance(filed) == Invoice::balance(issued.get(..first).unwrap_or_default());
         if !issued.is_empty() && (reissues || first < issued.len() && !is_consistent()) {
-            drafts.extend(self.void(filed));
+            drafts.extend(self.void_draft(filed));
             is_replacement = true;
             let mut earlier = issued.iter().take(first.saturating_add(1));
             first = earlier.rposition(|it| !it.is_credit_note()).unwrap_or(0);
@@ -141,7 +142,7 @@ impl Sale {
         let source = Source::Issued { index: index as u32, at_ms: issued.at_ms };
         filed.iter().find(|it| it.source == source).or_else(|| {
             let before_payment = filed.split(|it| matches!(it.source, Source::Issued { .. })).next()?;
-            let (_, advance) = open_advance(before_payment)?;
+            let (_, advance) = current_advance(before_payment)?;
             let customer = self.vault.envelope(Some(issued.customer));
             let is_same = index == 0
                 && advance.amounts == issued.amounts
@@ -156,13 +157,13 @@ impl Sale {
             filed.len() < UNPAID_DOCUMENTS_MAX && (is_awaited || self.awaited_basket(*hold) == Some(order))
         });
         let mut drafts = Vec::new();
-        if let Some((hold, advance)) = open_advance(filed) {
+        if let Some((hold, advance)) = current_advance(filed) {
             if self.seating.hold(hold).is_some()
                 && wanted.is_none_or(|(_, it)| customer_digest(order, it) == advance.customer)
             {
                 return drafts;
             }
-            drafts.extend(self.void(filed));
+            drafts.extend(self.void_draft(filed));
         } else if filed.last().is_some_and(|it| it.source != Source::Void) {
             // The order was paid after a restore point, and may yet be reinstated.
             return drafts;
@@ -182,7 +183,7 @@ impl Sale {
         drafts
     }
 
-    fn void(&self, filed: &[Arc<Document>]) -> Option<Draft> {
+    fn void_draft(&self, filed: &[Arc<Document>]) -> Option<Draft> {
         let draft = Draft {
             source: Source::Void,
             is_credit_note: true,
@@ -206,7 +207,7 @@ impl Sale {
 
     /// Invoices a new order that has lost its billing address since its advance invoice, so that refunds are credited.
     pub(crate) fn keep_advance_invoice(&mut self, order: OrderId) {
-        if open_advance(self.filed_invoices(order)).is_some()
+        if current_advance(self.filed_invoices(order)).is_some()
             && self.is_paid(order)
             && self.invoices(order).is_empty()
             && self.contact(order).is_none_or(|it| it.tags.invoice_to == 0)
@@ -217,7 +218,7 @@ impl Sale {
     }
 }
 
-fn open_advance(filed: &[Arc<Document>]) -> Option<(HoldId, &Arc<Document>)> {
+fn current_advance(filed: &[Arc<Document>]) -> Option<(HoldId, &Arc<Document>)> {
     let last = filed.last()?;
     match last.source {
         Source::Advance { hold } => Some((hold, last)),

@@ -14,9 +14,10 @@ impl Sale {
         let records = filing.orders.iter().flat_map(|(_, records)| records);
         self.vault.check_all(records.filter_map(|it| it.customer.as_ref()))?;
 
-        for (count, records) in &filing.orders {
+        for (filed, records) in &filing.orders {
+            // A different count means that this filing is repeated or stale.
             let invoices = &self.organiser_mut()?.invoices;
-            if records.first().map(|it| invoices.count_of_order(&it.document)) != Some(*count as usize) {
+            if records.first().map(|it| invoices.count_of_order(&it.document)) != Some(*filed as usize) {
                 continue;
             }
             for record in records {

@@ -1,8 +1,4 @@
-//! Invoices and credit notes as they were issued. `money/invoicing/issue.rs` issues them, and nothing changes them
-//! afterwards.
-//!
-//! A *log level* is a version of the replicated log's rules. An *envelope* is an encrypted record of personal data in
-//! the sale's vault.
+//! Invoices and credit notes as `issue` created them. Nothing changes them afterwards.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +12,7 @@ use crate::sale::after_sale::Reversal;
 pub struct Invoice {
     pub kind: InvoiceKind,
     pub at_ms: u64,
-    /// The number of the envelope with the customer's name and address.
+    /// The number of the vault entry with the customer's name and address.
     pub customer: u32,
     /// The start of the event, or of the order's first time slot.
     pub service_at_ms: Option<u64>,
@@ -47,7 +43,6 @@ pub struct InvoiceAmounts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InvoiceLine {
     pub item: InvoiceItem,
-    /// The tax rate in millionths.
     pub rate_ppm: u32,
     /// The number of tickets or fees. A line that only changes an amount has 0.
     pub quantity: i64,

@@ -21,12 +21,10 @@ use crate::sale::after_sale::Reversal;
 /// The maximum number of corrections to the customer on one order's invoice.
 const CORRECTIONS_MAX: usize = 20;
 
-/// An invoice or credit note, with its position among the order's documents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedInvoice {
     pub order: OrderId,
-    /// Zero-based. `None` for a credit note or address change from version 2 of the replicated log's rules (*log level*
-    /// 2), which did not store documents.
+    /// Zero-based. `None` for a credit note or address change from log level 2, which stored no documents.
     pub number: Option<usize>,
     /// The number of the invoice that it credits or replaces.
     pub refers_to: Option<usize>,
@@ -36,12 +34,10 @@ pub struct IssuedInvoice {
 }
 
 impl Sale {
-    /// Returns an order's invoices and credit notes, oldest first.
     pub fn invoices(&self, order: OrderId) -> &[Invoice] {
         self.after_sale_record(order).map_or(&[], |record| &record.invoices)
     }
 
-    /// Returns the document that an entry of the outbox announces, if any.
     pub fn invoice_in_outbox(&self, index: u32) -> Option<IssuedInvoice> {
         let entry = self.outbox_entry(index)?;
         let OutboxTopic::Invoiced { number } = entry.topic else {
@@ -84,13 +80,11 @@ impl Sale {
         }
         self.checks_passed = true;
         self.carry_invoice_over(order);
-        // Remember the contact in the after-sale record and the number of reversals (refunds, exchanges and
-        // chargebacks), so that `issue_invoices` can tell what the command changed.
+        // Lets `issue_invoices` tell what the command changed.
         let before = (self.after_sale_record(order).and_then(|record| record.contact), self.reversals(order).len());
         self.after_sale.to_invoice.insert(order, before);
     }
 
-    /// Issues the documents of the marked orders.
     #[cold]
     pub(crate) fn issue_invoices(&mut self) {
         for (order, (contact_before, first_new_reversal)) in core::mem::take(&mut self.after_sale.to_invoice) {
@@ -151,8 +145,8 @@ impl Sale {
     fn issue_credit_note(&mut self, order: OrderId, kind: InvoiceKind, amounts: InvoiceAmounts) {
         if let Some(last) = self.invoices(order).last() {
             let (at_ms, status) = (self.now_ms, self.invoiced_order(order));
-            let document = Invoice { kind, at_ms, amounts, status, ..*last };
-            self.issue(order, document);
+            let note = Invoice { kind, at_ms, amounts, status, ..*last };
+            self.issue(order, note);
         }
     }
 
@@ -204,9 +198,9 @@ impl Sale {
                 self.after_sale.last_legacy_invoice_ms = Some(entry.at_ms);
             }
         }
-        self.change_after_sale_record(order, |after_sale| {
-            after_sale.invoices.reserve_exact(1);
-            after_sale.invoices.push(document);
+        self.change_after_sale_record(order, |record| {
+            record.invoices.reserve_exact(1);
+            record.invoices.push(document);
         });
     }
 }

@@ -63,7 +63,6 @@ impl Custodian {
         ShortString::new(&name).unwrap_or_default()
     }
 
-    /// The inverse of `name`.
     pub(crate) fn named(name: ShortString) -> Custodian {
         Custodian::parse(name.as_str())
             .filter(|it| it.name().as_str() == name.as_str())

@@ -10,13 +10,13 @@ use crate::sale::Sale;
 #[derive(Clone, Copy)]
 pub struct GetFee {
     pub order: OrderId,
-    /// When the account last changed, if that is known.
+    /// When the provider account last changed, if that is known.
     pub changed_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy)]
 pub enum Fee {
-    /// The payment started after the change.
+    /// The payment started after the change, so the account's current fee applies.
     Current,
     Recorded {
         amount: i64,

@@ -1,4 +1,4 @@
-//! Records who holds each account into which buyers pay, and drafts the legs that follow from it.
+//! Records who owns each provider or bank account into which buyers pay (its *holder*: the platform or an organiser).
 //!
 //! A command posts as if the platform held every account. A second, *derived* posting then corrects that. It is a pure
 //! function of a payment and the holders, so it does not matter whether they are recorded before or after the money.
@@ -19,10 +19,9 @@ pub struct Holders {
     /// The end of the periods that were closed before the first record. They keep the payouts that they had.
     pub closed_ms: u64,
     /// The end of the periods that were closed before `Feature::OrganiserTax`. The first later close records it.
-    pub untaxed_until_ms: Option<u64>,
+    pub tax_paid_out_from_ms: Option<u64>,
 }
 
-/// The holder of one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holding {
     pub provider: ShortString,
@@ -46,7 +45,7 @@ pub struct PlatformFee {
     pub step: i64,
 }
 
-stored!(Holders: [491: 1 untaxed_until_ms] records closed_ms);
+stored!(Holders: [491: 1 tax_paid_out_from_ms] records closed_ms);
 stored!(Holding: provider iban organiser fee from_ms is_override);
 stored!(PlatformFee: basis_points fixed step);
 
@@ -81,8 +80,12 @@ impl Holders {
         found.map(|it| it.organiser.as_str())
     }
 
-    /// Returns the record that applies to a payment which starts at `at_ms`.
-    pub(crate) fn find(&self, provider: ShortString, iban: &str, is_override: bool, at_ms: u64) -> Option<&Holding> {
+    /// Returns the record for a payment that starts at `at_ms`, ignoring operators' overrides.
+    pub(crate) fn terms(&self, provider: ShortString, iban: &str, at_ms: u64) -> Option<&Holding> {
+        self.find(provider, iban, false, at_ms)
+    }
+
+    fn find(&self, provider: ShortString, iban: &str, is_override: bool, at_ms: u64) -> Option<&Holding> {
         self.records.iter().rfind(|it| {
             it.provider == provider && it.iban == iban && it.is_override == is_override && it.from_ms <= at_ms
         })
@@ -90,13 +93,13 @@ impl Holders {
 
     /// Returns the platform's fee for a payment, or `None` if its account is not recorded yet.
     pub fn fee(&self, payment: &Payment) -> Option<i64> {
-        let holding = self.find(payment.provider, "", false, payment.asked_at_ms)?;
+        let holding = self.terms(payment.provider, "", payment.asked_at_ms)?;
         Some(holding.fee.map_or(0, |fee| fee.of(payment.money.amount)))
     }
 
     /// Returns the fee that the ledger has for a charge before its refunds, or `None` if its account is not recorded.
     pub(crate) fn fee_of(&self, payment: &Payment, charge: &Charge) -> Option<i64> {
-        let holding = self.find(payment.provider_of(charge), "", false, payment.asked_at_ms);
+        let holding = self.terms(payment.provider_of(charge), "", payment.asked_at_ms);
         charge.platform_fee().or(holding.map(|it| it.fee.map_or(0, |fee| fee.of(charge.money.amount))))
     }
 
@@ -147,7 +150,7 @@ impl Ledger {
             self.draft_charges(payment, core::slice::from_ref(charge), 1);
             let legs = core::mem::replace(&mut self.drafted, outer);
             let custodian = self.derive_legs(holders, holding, &legs, sign);
-            if let Some(fee) = holders.find(name, iban, false, at_ms).and_then(|it| it.fee) {
+            if let Some(fee) = holders.terms(name, iban, at_ms).and_then(|it| it.fee) {
                 let (currency, fee) = (charge.money.currency, fee.kept(charge).wrapping_mul(sign));
                 self.derive(Account::Organiser, Account::FeeIncome, currency, fee);
                 self.derive(Account::Bank, Account::Held { custodian }, currency, fee);
@@ -155,7 +158,7 @@ impl Ledger {
         }
     }
 
-    /// Drafts the derived legs of a provider's fee, payout or voucher that an operator has recorded, if these are one.
+    /// Drafts the derived legs if `legs` record a provider's fee, a payout or a voucher sale.
     fn derive_transfer(&mut self, holders: &Holders, legs: &[Leg], at_ms: u64) {
         if let [first, second] = legs
             && let Some(Custodian::Provider(name)) = self.custodian(first.account).xor(self.custodian(second.account))
@@ -165,7 +168,7 @@ impl Ledger {
         }
     }
 
-    /// Drafts the reversal of a transfer's legs if they follow from the holders, and otherwise derives those that do.
+    /// Reverses a posting that is itself derived. For any other, drafts its derived legs.
     pub(crate) fn derive_again(&mut self, holders: &Holders, posting: &Posting) {
         let is_derived = posting.legs.iter().any(|leg| {
             leg.account == Account::FeeIncome
@@ -181,7 +184,6 @@ impl Ledger {
         }
     }
 
-    /// Works like `derive_transfer` for the current draft.
     pub(crate) fn derive_drafted_transfer(&mut self, holders: &Holders, now_ms: u64) {
         let legs = self.drafted.clone();
         self.derive_transfer(holders, &legs, now_ms);

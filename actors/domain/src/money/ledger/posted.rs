@@ -14,7 +14,6 @@ pub struct PostedShares {
 stored!(PostedShares: credits);
 
 impl Account {
-    /// Returns whether the account has a share in prices.
     pub(crate) fn has_price_share(self) -> bool {
         use Account::*;
         matches!(self, Organiser | Partner { .. } | Tax { .. } | FeeIncome | PromotionCost)
@@ -54,10 +53,10 @@ impl FromIterator<(Account, i64)> for PostedShares {
     fn from_iter<I: IntoIterator<Item = (Account, i64)>>(credits: I) -> PostedShares {
         let mut credits = Vec::from_iter(credits);
         credits.sort_unstable();
-        credits.dedup_by(|next, first| {
-            let is_same = next.0 == first.0;
+        credits.dedup_by(|(account, amount), (previous, total)| {
+            let is_same = account == previous;
             if is_same {
-                first.1 = first.1.wrapping_add(next.1);
+                *total = total.wrapping_add(*amount);
             }
             is_same
         });

@@ -1,4 +1,5 @@
-//! Decides who pays the refunds that no provider pays: the order's partner, another counter, or a bank account's holder.
+//! Decides who pays the refunds that no payment provider pays: the order's partner, another box-office *counter* that
+//! took the money at its till, or a bank account's holder.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, PartnerId};
@@ -13,8 +14,8 @@ use crate::sale::after_sale::{FundSource, Reversal, ReversalReason};
 impl Sale {
     /// Returns an order's entries in the tills of others than its partner.
     fn other_till_entries(&self, order: OrderId) -> impl DoubleEndedIterator<Item = &TillEntry> {
-        let own = self.orders.get(order).map(|it| counter_of(it.partner));
-        self.till_entries(order).filter(move |it| Some(counter_of(it.tender.seller)) != own)
+        let own_counter = self.orders.get(order).map(|it| counter_of(it.partner));
+        self.till_entries(order).filter(move |it| Some(counter_of(it.tender.seller)) != own_counter)
     }
 
     /// Returns the counter that pays an order's owed refunds in place of its partner, because it took money for it.
@@ -28,15 +29,15 @@ impl Sale {
             (self.collected_by_other_counters(order) > 0)
                 .then(|| collector(self.first_order(order)).unwrap_or(PartnerId(0)))
         };
-        let own = counter_of(self.orders.get(order)?.partner);
-        collector(order).or_else(inherited).filter(|it| *it != own && self.lease(order).is_err())
+        let own_counter = counter_of(self.orders.get(order)?.partner);
+        collector(order).or_else(inherited).filter(|it| *it != own_counter && self.lease(order).is_err())
     }
 
     /// Returns the refund that a seller's till is offered. It excludes one that another partner is asked to pay.
     pub fn payable_at_till(&self, order: OrderId, seller: PartnerId) -> i64 {
-        let own = self.orders.get(order).map(|it| counter_of(it.partner));
+        let own_counter = self.orders.get(order).map(|it| counter_of(it.partner));
         let is_asked_of_another = self.has(Feature::PartnerFeed)
-            && own.is_some_and(|it| it != PartnerId(0) && it != counter_of(seller))
+            && own_counter.is_some_and(|it| it != PartnerId(0) && it != counter_of(seller))
             && !self.is_imported(order)
             && self.refunding_counter(order).is_none();
         if is_asked_of_another { 0 } else { self.debt(Creditor::Buyer { order }) }
@@ -70,7 +71,6 @@ impl Sale {
         reversal.by_partner.saturating_sub(not_paid_at_once(reversal).min(left).max(0))
     }
 
-    /// Returns the shares in other events' bank transfers.
     pub fn borrowed_transfers(&self) -> impl Iterator<Item = &Share> {
         self.extensions.purchases.shares.values().filter(|it| it.kind == SourceKind::BankTransfer)
     }

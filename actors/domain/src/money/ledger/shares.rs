@@ -11,7 +11,6 @@ use onsale_core::price::{List, Price, WHOLE_PPM, prorate, sum};
 use super::{Account, Ledger, Leg, PostedShares};
 use crate::event::policy::{Policy, Referral};
 
-/// The parties to one order.
 #[derive(Clone, Copy)]
 pub(crate) struct Parties<'a> {
     pub(crate) policy: &'a Policy,
@@ -58,10 +57,10 @@ impl Split {
         Split { whole: amount, parts: parts.collect() }
     }
 
-    fn credits(&self, rest: Account) -> impl Iterator<Item = (Account, i64)> {
+    fn credits(&self, residual: Account) -> impl Iterator<Item = (Account, i64)> {
         let assigned = sum(self.parts.iter().map(|(_, part)| *part));
         let left = self.whole.wrapping_sub(assigned);
-        self.parts.iter().copied().chain([(rest, left)])
+        self.parts.iter().copied().chain([(residual, left)])
     }
 
     fn subtract(&mut self, other: &Split) {
@@ -72,14 +71,14 @@ impl Split {
     }
 
     /// Drafts `amount`, divided in the same proportions as the whole. A `sign` of -1 credits, and 1 debits.
-    fn draft(&self, ledger: &mut Ledger, rest: Account, currency: Currency, amount: i64, sign: i64) {
+    fn draft(&self, ledger: &mut Ledger, residual: Account, currency: Currency, amount: i64, sign: i64) {
         let mut left = amount;
         for (account, part) in &self.parts {
             let part = if amount == self.whole { *part } else { prorate(*part, amount, self.whole) };
             ledger.draft(*account, currency, part.wrapping_mul(sign));
             left = left.wrapping_sub(part);
         }
-        ledger.draft(rest, currency, left.wrapping_mul(sign));
+        ledger.draft(residual, currency, left.wrapping_mul(sign));
     }
 }
 
@@ -92,13 +91,13 @@ impl Shares {
         shares.fees.whole = price.total.wrapping_sub(shares.tickets.whole);
         // Add back the discounts that the platform funds, because everybody else's share is based on the full price.
         let mut full = paid.clone();
-        for off in &price.discounts {
-            let rule = list.limits.get(usize::from(off.rule));
+        for discount in &price.discounts {
+            let rule = list.limits.get(usize::from(discount.rule));
             let is_rule = |id: &String| rule.is_some_and(|rule| rule.id.eq_ignore_ascii_case(id));
             if parties.policy.platform_pays.iter().any(is_rule)
-                && let Some((amount, _)) = full.get_mut(usize::from(off.ticket))
+                && let Some((amount, _)) = full.get_mut(usize::from(discount.ticket))
             {
-                *amount = amount.wrapping_add(off.amount);
+                *amount = amount.wrapping_add(discount.amount);
             }
         }
         let promotion = shares.tickets.whole.wrapping_sub(list.gross(&full));
@@ -142,7 +141,6 @@ impl Shares {
         self.tickets.whole.wrapping_add(self.fees.whole)
     }
 
-    /// Scales the shares to these amounts for tickets and fees.
     pub(crate) fn portion(&self, tickets: i64, fees: i64) -> Shares {
         Shares { tickets: self.tickets.portion(tickets), fees: self.fees.portion(fees) }
     }
@@ -158,7 +156,6 @@ impl Shares {
         self
     }
 
-    /// Drafts a credit for each share.
     pub(crate) fn credit(&self, ledger: &mut Ledger, currency: Currency) {
         let Shares { tickets, fees } = self;
         tickets.draft(ledger, Account::Organiser, currency, tickets.whole, -1);

@@ -11,7 +11,6 @@ use crate::event::queries::EventQuery;
 use crate::money::ledger::{Account, PostedShares};
 use crate::sale::Sale;
 
-/// The number of orders in one read.
 const PAGE_ORDERS: u32 = 2_000;
 
 /// Amounts are in minor units. Everything is net of refunds and exchanges.
@@ -90,8 +89,8 @@ impl Sale {
     /// A partner that also sells or supplies an order has one account for all of it, so this takes the referral's part.
     fn referral_commission(&self, order: OrderId, partner: PartnerId, posted: &PostedShares) -> i64 {
         let earned = |shares: &PostedShares| {
-            let own = shares.credits().filter(|it| it.0 == Account::Partner { partner });
-            sum(own.map(|it| it.1))
+            let own = shares.credits().filter(|(account, _)| *account == Account::Partner { partner });
+            sum(own.map(|(_, amount)| amount))
         };
         let price = self.orders.price_of(order);
         let unreferred = price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), None));

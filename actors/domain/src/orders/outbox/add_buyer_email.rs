@@ -23,7 +23,7 @@ impl Sale {
 
         self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.options).awaits_mail_server = false;
-        // Destinations are no term of an order, so this needs no new version.
+        // Orders do not depend on destinations, so the newest policy is changed in place.
         if let Some((_, newest)) = self.after_sale.header.policies.last_mut() {
             *newest = policy;
         }

@@ -1,8 +1,5 @@
 //! `RecordAttempts`: records the results of a leader's delivery attempts to one destination. It replaces
 //! `RecordDelivery` from log level 3 on. Both are ignored unless the destination's outbox position is still `from`.
-//!
-//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
-//! outbox.
 
 use onsale_core::stored;
 
@@ -16,7 +13,7 @@ pub struct Attempts {
     /// How often the sale had been reset in test mode. A report from before a reset is ignored.
     pub resets: u32,
     pub from: u32,
-    /// The new values of the destination's `Position`. The messages that it passes are finished unless listed here.
+    /// The new values of the destination's `OutboxCursor`. Messages before `next` are finished unless listed here.
     pub next: u32,
     pub previous: u32,
     /// The sequence numbers of listed messages that were delivered or are no longer needed.

@@ -15,7 +15,7 @@ pub struct Delivery {
     /// How often the sale had been reset in test mode. A report from before a reset is ignored.
     pub resets: u32,
     pub from: u32,
-    /// The new values of the destination's `Position`.
+    /// The new values of the destination's `OutboxCursor`.
     pub next: u32,
     pub previous: u32,
     /// The sequence numbers of the messages that the destination refused.

@@ -1,7 +1,6 @@
 //! Tracks the outbox messages that a destination has not received: those to retry, and those that failed for good.
 //!
-//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
-//! outbox. `OutboxCursor::set_aside` is the list of failed messages that older releases (log level 2) wrote.
+//! `OutboxCursor::set_aside` is the list of failed messages that older releases (log level 2) wrote.
 
 use std::sync::Arc;
 
@@ -25,7 +24,6 @@ pub struct UndeliveredMessage {
     /// The sequence number of the destination's preceding message. Every attempt repeats it.
     pub previous: u32,
     pub order: Option<OrderId>,
-    /// The number of failed attempts.
     pub attempts: u32,
     /// The earliest time of the next attempt, Unix milliseconds.
     pub due_ms: u64,

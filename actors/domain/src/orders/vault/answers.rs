@@ -23,7 +23,7 @@ impl VaultEntry {
 
 impl Sale {
     pub fn answers_at(&self, order: OrderId, position: u16) -> Option<&Arc<Envelope>> {
-        self.vault.envelope(self.vault.latest_answers((order, position)))
+        self.vault.envelope(self.vault.latest_answers(order, position))
     }
 
     /// Returns the answers for an order and its remaining tickets, by position.
@@ -48,9 +48,9 @@ impl Sale {
         [WHOLE_ORDER].into_iter().chain(chosen.map(position_of)).collect()
     }
 
-    /// Replaces the answers at a position. The order stands without answers that the vault refuses.
+    /// Replaces the answers at a position. Answers that the vault refuses are dropped.
     pub(crate) fn store_answers(&mut self, order: OrderId, position: u16, answers: &Envelope) {
-        let old = self.vault.latest_answers((order, position));
+        let old = self.vault.latest_answers(order, position);
         let is_same = self.vault.envelope(old).is_some_and(|it| it.fingerprint == answers.fingerprint);
         if let Some(partner) = self.orders.get(order).map(|it| it.partner)
             && answers.has_answers()

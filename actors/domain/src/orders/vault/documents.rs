@@ -3,8 +3,7 @@
 //! Add-ons do not count. If sections stand for days, time slots or legs, the limit applies to each section. A document
 //! that was entered for a payment is reserved while that payment can be made.
 //!
-//! Documents are compared by `Tag`, a keyed hash of their number. The *vault* stores personal data in encrypted
-//! *envelopes*. A ticket's *primary place* is the seat or standing place that carries its price.
+//! Documents are compared by `Tag`, a keyed hash of their number. An *envelope* is an encrypted vault record.
 
 use std::sync::Arc;
 
@@ -34,7 +33,6 @@ impl Claim {
 }
 
 impl Sale {
-    /// Checks the document of a paid ticket's new holder.
     pub(crate) fn check_document(&self, ticket: &Ticket, holder: &Envelope) -> Result<(), Rejection> {
         self.check_claims(&[(Claim::from_ticket(ticket), holder.tags.document)])
     }

@@ -33,7 +33,7 @@ pub struct Tags {
     pub subject: Tag,
     pub name: Tag,
     pub mail: Tag,
-    /// The inbox of the email address, by which orders are counted. It gives no access.
+    /// The email address without aliases, by which orders are counted. It gives no access.
     pub mailbox: Tag,
     pub phone: Tag,
     /// The postal address for paper tickets.
@@ -51,12 +51,12 @@ pub struct Tags {
 stored!(Envelope: master key sealed fingerprint tags);
 
 /// In the place of `invoice_to`, these bits announce `answers_at`, which is in the remaining ones.
-const ANSWERS: Tag = Tag::MAX << 16;
+const ANSWERS_MARKER: Tag = Tag::MAX << 16;
 
 impl Stored for Tags {
     fn put(&self, out: &mut Vec<u8>) {
         let Tags { subject, name, mail, mailbox, phone, paper_to, invoice_to, document, words, answers_at } = self;
-        let shared = answers_at.map_or(*invoice_to, |position| ANSWERS | Tag::from(position));
+        let shared = answers_at.map_or(*invoice_to, |position| ANSWERS_MARKER | Tag::from(position));
         for tag in [subject, name, mail, mailbox, phone, paper_to, &shared, document] {
             tag.put(out);
         }
@@ -76,7 +76,7 @@ impl Stored for Tags {
             words: Stored::take(bytes)?,
             answers_at: None,
         };
-        if tags.invoice_to >= ANSWERS {
+        if tags.invoice_to >= ANSWERS_MARKER {
             tags.answers_at = Some(core::mem::take(&mut tags.invoice_to) as u16);
         }
         Some(tags)

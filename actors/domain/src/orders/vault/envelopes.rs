@@ -31,14 +31,13 @@ impl Vault {
     /// person's.
     pub(crate) fn store(&mut self, mut entry: VaultEntry) -> u32 {
         // `subject` identifies the person, and is 0 if they are unknown.
-        let subjects = [0, entry.envelope.tags.subject];
-        if self.envelope(entry.replaces).is_none_or(|old| !subjects.contains(&old.tags.subject)) {
+        let is_other_person = |old: Tag| old != 0 && old != entry.envelope.tags.subject;
+        if self.envelope(entry.replaces).is_none_or(|old| is_other_person(old.tags.subject)) {
             entry.replaces = None;
         }
         self.push(Some(entry))
     }
 
-    /// Checks the envelope of a new holder.
     pub(crate) fn check_holder(&self, holder: &Envelope) -> Result<(), Rejection> {
         self.check_new(holder)?;
         if self.terms().real_names && holder.tags.document == 0 {

@@ -15,7 +15,7 @@ use crate::orders::vault::{Origin, Vault, VaultEntry};
 use crate::sale::Sale;
 
 impl Vault {
-    /// Several partners may have stored a checkout under one order ID.
+    /// Returns an unpaid order's contact. Several partners may have stored a checkout under one order ID.
     fn unpaid_contact(&self, order: OrderId, partner: Option<PartnerId>) -> Option<u32> {
         self.checkouts(order..=order).find_map(|(_, number, entry)| {
             let tags = &entry.envelope.tags;
@@ -25,6 +25,7 @@ impl Vault {
         })
     }
 
+    /// Follows the replacements of an envelope to the newest one.
     fn last_correction(&self, number: u32, order: OrderId) -> u32 {
         self.of_order(order).fold(number, |last, other| {
             let replaced = self.get(other).and_then(|it| it.replaces);
@@ -92,8 +93,8 @@ impl Sale {
     pub fn exchange_family(&self, order: OrderId) -> Vec<OrderId> {
         let first = self.first_order(order);
         let family = self.descendants(first);
-        let is_derived = |order| self.after_sale_record(order).is_some_and(|it| it.chosen_at_ms.is_some());
-        let is_first_known = !is_derived(first) || self.purchase_id(first).is_some();
+        let is_from_exchange = |order| self.after_sale_record(order).is_some_and(|it| it.chosen_at_ms.is_some());
+        let is_first_known = !is_from_exchange(first) || self.purchase_id(first).is_some();
         if is_first_known && family.contains(&order) {
             return family.into_iter().collect();
         }
@@ -101,7 +102,7 @@ impl Sale {
         let mut root = order;
         let number = self.orders.get(order).map_or(0, |it| it.sold.index());
         for earlier in (0..number).rev().filter_map(|it| self.nth_order(it)) {
-            if !is_derived(root) || is_first_known && earlier == first {
+            if !is_from_exchange(root) || is_first_known && earlier == first {
                 break;
             } else if self.exchanged_for(earlier).any(|it| it == root) {
                 root = earlier;
@@ -122,7 +123,7 @@ impl Sale {
 
     fn exchanged_for(&self, order: OrderId) -> impl Iterator<Item = OrderId> {
         self.after_sale_record(order).into_iter().flat_map(|record| {
-            // Log level 2 recorded only the heirs of a payment.
+            // Log level 2 recorded only the orders that a payment funded.
             let funded_orders = record.funded_orders.iter().filter(|_| record.exchanges.is_empty());
             record.exchanges.iter().map(|(_, new)| new).chain(funded_orders).copied()
         })

@@ -55,9 +55,7 @@ impl Sale {
         if self.awaited_basket(id) == Some(order) {
             self.reserve_gift_card_again(id, order, part.gift_card)?;
             let held = self.seating.check_hold(id, partner)?;
-            if held.hold().deadline_ms < until_ms {
-                self.move_deadline(held, until_ms, changes);
-            }
+            self.keep_hold_until(held, until_ms, changes);
             return Ok(());
         }
         let _free = self.orders.check_new(order)?;

@@ -11,9 +11,9 @@ use onsale_core::orders::Payment;
 use onsale_core::price::{AMOUNT_MAX, ShortString};
 use onsale_core::rejection::Rejection;
 
+use super::EVENTS_MAX;
 use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::basket_part::Basket;
-use crate::packages::baskets::EVENTS_MAX;
 use crate::protocol::transaction::first_and_others;
 use crate::sale::Sale;
 

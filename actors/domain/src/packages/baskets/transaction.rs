@@ -70,7 +70,6 @@ impl Sale {
         self.open_baskets().any(|(_, basket)| basket.order == order)
     }
 
-    /// Returns the holds that baskets have pinned.
     pub(crate) fn basket_holds(&self) -> BTreeSet<(HoldId, PartnerId)> {
         let pinned = self.prepared_baskets().filter(|(hold, _)| self.has_no_deadline(*hold));
         pinned.map(|(hold, basket)| (hold, basket.partner)).collect()
@@ -168,8 +167,7 @@ impl Part for BasketWork {
                 sale.recall_loans(order, part.event);
             }
         }
-        let removal = sale.check_take_back(order, &[]);
-        let is_cancelled = removal.map(|it| sale.refund(it, cx.changes)).is_ok();
+        let is_cancelled = sale.check_take_back(order, &[]).map(|it| sale.refund(it, cx.changes)).is_ok();
         // No ticket is left here if all were exchanged.
         sale.recall_shares(own, payer, 1, cx.changes) || is_cancelled
     }
@@ -206,8 +204,7 @@ impl BasketWork {
             let others = Vec::from_iter(basket.others().map(|it| ((it.event, order), it.total)));
             sale.sell_parked(held, link, &reference, &others, cx.changes);
         } else {
-            let provider = self.charge.as_ref().map(|it| it.provider);
-            let kind = if provider.is_some_and(|it| it.is(Payment::BANK_TRANSFER)) {
+            let kind = if self.charge.as_ref().is_some_and(|it| it.provider.is(Payment::BANK_TRANSFER)) {
                 SourceKind::BankTransfer
             } else {
                 SourceKind::Provider
@@ -225,9 +222,7 @@ impl BasketWork {
     /// Gives the hold back to the buyer, and refunds the payment.
     fn give_up(&self, sale: &mut Sale, cx: &mut Context<'_>) {
         let (basket, order) = (&self.basket, self.basket.order);
-        let Ok(own) = basket.part(cx.actor) else {
-            return;
-        };
+        let Ok(own) = basket.part(cx.actor) else { return };
         // Of two transactions for one basket, the last to abort does this.
         if self.is_applied(sale, cx) || sale.baskets_pinning(own.hold).count() > 1 {
             return;

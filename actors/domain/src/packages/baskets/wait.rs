@@ -12,6 +12,7 @@ use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::{Payment, Stage, WaitStage};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
+use onsale_core::seating::CheckedHold;
 use onsale_core::stored;
 
 use crate::command::Message;
@@ -46,9 +47,7 @@ impl Sale {
 
     /// Tells the other events how long to keep their holds, if this is the unpaid payment of a basket.
     pub(crate) fn announce_basket_payment(&mut self, order: OrderId) {
-        let Some((basket, payment)) = self.coordinated_basket(order).zip(self.payment(order)) else {
-            return;
-        };
+        let Some((basket, payment)) = self.coordinated_basket(order).zip(self.payment(order)) else { return };
         let until_ms = self.hold(payment.hold).map_or(0, |it| it.deadline_ms);
         let update = match (payment.stage, payment.transfer()) {
             (Stage::Awaiting, None) => BasketUpdate::Paying { until_ms },
@@ -103,9 +102,7 @@ impl Sale {
         update: BasketUpdate,
         changes: &mut Vec<Change>,
     ) {
-        let Ok(own) = basket.part(actor) else {
-            return;
-        };
+        let Ok(own) = basket.part(actor) else { return };
         // A first event that has lost the money's arrival restates a wait that is over.
         if self.has_basket_order(basket, own) || self.baskets_pinning(own.hold).any(|it| it == basket) {
             return;
@@ -114,9 +111,7 @@ impl Sale {
             BasketUpdate::Paying { until_ms } => {
                 if let Ok(held) = self.check_basket_part(basket, own) {
                     let until_ms = until_ms.saturating_add(MARGIN_MS).min(self.end_of_life_ms(held.hold()));
-                    if until_ms > held.hold().deadline_ms {
-                        self.move_deadline(held, until_ms, changes);
-                    }
+                    self.keep_hold_until(held, until_ms, changes);
                 }
             }
             BasketUpdate::Awaited { until_ms } => {
@@ -144,6 +139,12 @@ impl Sale {
         }
     }
 
+    pub(super) fn keep_hold_until(&mut self, held: CheckedHold, until_ms: u64, changes: &mut Vec<Change>) {
+        if until_ms > held.hold().deadline_ms {
+            self.move_deadline(held, until_ms, changes);
+        }
+    }
+
     /// Returns the time beyond which a buyer cannot extend a hold.
     pub(super) fn end_of_life_ms(&self, hold: &Hold) -> u64 {
         let lifetime_ms = self.channel_limits(hold.channel).hold_lifetime_max_ms;
@@ -166,10 +167,7 @@ impl Sale {
         }
         // A hold's lifetime must fit in 32 bits.
         let latest_ms = held.hold().placed_at_ms.saturating_add(u32::MAX.into());
-        let until_ms = until_ms.saturating_add(MARGIN_MS).min(latest_ms);
-        if until_ms > held.hold().deadline_ms {
-            self.move_deadline(held, until_ms, changes);
-        }
+        self.keep_hold_until(held, until_ms.saturating_add(MARGIN_MS).min(latest_ms), changes);
         self.remember_part(basket, own);
         Ok(())
     }

@@ -16,7 +16,6 @@ use crate::sale::Sale;
 const ADVANCE_MAX: usize = 128;
 
 impl Sale {
-    /// Returns whether `AdvanceSeasons` has anything to do.
     pub fn can_advance_seasons(&self) -> bool {
         self.has(Feature::Protocol) && self.has_seasons_due() && self.seasons_to_advance().next().is_some()
     }

@@ -1,8 +1,7 @@
 //! `BuySeason`: begins the purchase of a season ticket, in its first event. The hold has the same id and the same seats in
 //! every event, and the partner has collected the money.
 //!
-//! Success means only that this event's hold is pinned, so it can neither expire nor be released. A transaction
-//! commits or aborts the purchase later.
+//! Success means only that this event's hold is pinned (locked). A transaction commits or aborts the purchase later.
 
 use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};

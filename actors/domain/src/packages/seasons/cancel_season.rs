@@ -1,12 +1,7 @@
 //! `CancelSeason`: begins the cancellation of a season ticket, in its first event. It succeeds if every event would carry
 //! out `CancelOrder` or, with `by_tiers`, `ReturnTickets`.
 //!
-//! Success means only that this event's part is pinned (locked). A transaction commits or aborts the cancellation
-//! later.
-//!
-//! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
-//! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
-//! is unsold, sold or cancelled.
+//! Success means only that this event's part is pinned (locked). A new *round* of two-phase commit decides later.
 
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;

@@ -1,8 +1,8 @@
 //! Season cards: one code, and one linked card or wristband, for a seat in all events of a season ticket.
 //!
 //! The code is derived from a key that the first event shares with the others, so nothing is stored for a ticket until
-//! it is reissued or linked. Any event can make such a change. It tells the first event, which tells the rest. Changes
-//! merge by their timestamps, so they can arrive in any order and be restated.
+//! it is reissued or linked. Any event can make such a change. The first event forwards it to the others. Changes
+//! merge by their timestamps, so they can arrive in any order and be resent.
 //!
 //! A code only identifies a ticket. Each event still decides whether that ticket is valid.
 
@@ -22,8 +22,7 @@ use crate::orders::outbox::{CodeChange, OutboxTopic};
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
 
-/// The most cards in one message.
-const CARDS_MAX: usize = 256;
+const CARDS_PER_MESSAGE_MAX: usize = 256;
 /// `S`, and then in hexadecimal the order's ID, the ticket's place and an 80-bit authenticator.
 const CODE_LEN: usize = 57;
 
@@ -63,7 +62,6 @@ stored!(SeasonCards: issuers);
 stored!(Issuer: is_local is_deleted key peers cards);
 stored!(Card: reissued_ms is_sent email_change linked_ms medium);
 
-/// Returns whether a text has the form of a season code.
 pub fn is_code(text: &str) -> bool {
     text.trim().len() == CODE_LEN && text.trim().starts_with(['S', 's'])
 }
@@ -139,8 +137,7 @@ impl Sale {
 
     fn issuer_mut(&mut self, first: SaleId) -> &mut Issuer {
         self.checks_passed = true;
-        let cards = Arc::make_mut(&mut self.extensions.season_cards);
-        cards.issuers.entry(first).or_default()
+        Arc::make_mut(&mut self.extensions.season_cards).issuers.entry(first).or_default()
     }
 
     fn season_card(&self, first: SaleId, id: CardId) -> Card {
@@ -149,12 +146,9 @@ impl Sale {
 
     /// In a season ticket's first event, makes sure that the others get the key.
     pub(crate) fn share_season_key(&mut self, order: OrderId) {
-        let Some(season) = self.season(order).filter(|it| it.is_coordinator()) else {
-            return;
-        };
+        let Some(season) = self.season(order).filter(|it| it.is_coordinator()) else { return };
         let (first, others) = (season.terms.first, BTreeSet::from_iter(season.others.clone()));
-        let known = self.card_issuers().get(&first);
-        if known.is_none_or(|it| !it.peers.is_superset(&others)) {
+        if self.card_issuers().get(&first).is_none_or(|it| !it.peers.is_superset(&others)) {
             // Season tickets from before the upgrade get codes from the same key, so their events need it too.
             let all = self.seasons.iter().flat_map(|it| it.all());
             let sold = all.filter(|(_, it)| it.is_coordinator() && it.standing == SeasonStatus::Sold);
@@ -169,9 +163,7 @@ impl Sale {
 
     /// Derives the key from the ticket secret and sends it, if this is the first event of any season ticket.
     pub(crate) fn send_season_key(&mut self) {
-        let Some((&first, issuer)) = self.card_issuers().iter().find(|(_, it)| it.is_local) else {
-            return;
-        };
+        let Some((&first, issuer)) = self.card_issuers().iter().find(|(_, it)| it.is_local) else { return };
         let events = issuer.peers.clone();
         let key = self.ticket_secret().map(|secret| hash_key([&b"season cards"[..], &secret].concat()));
         self.issuer_mut(first).key = key;
@@ -216,9 +208,7 @@ impl Sale {
     }
 
     fn change_season_card(&mut self, ticket: &Ticket, change: impl FnOnce(&mut Card, &Sale)) {
-        let Some(first) = self.card_issuer(ticket) else {
-            return;
-        };
+        let Some(first) = self.card_issuer(ticket) else { return };
         self.share_season_key(ticket.order);
         let id = (ticket.order, ticket.number.place);
         let mut card = self.season_card(first, id);
@@ -233,7 +223,7 @@ impl Sale {
             _ => BTreeSet::from([first]),
         };
         for peer in peers {
-            for cards in cards.chunks(CARDS_MAX).map(Vec::from) {
+            for cards in cards.chunks(CARDS_PER_MESSAGE_MAX).map(Vec::from) {
                 self.send(peer, Message::SeasonCards { first, cards });
             }
         }
@@ -270,11 +260,9 @@ impl Sale {
     fn apply_card(&mut self, first: SaleId, id: CardId, is_reissued: bool) {
         let (order, place) = id;
         let ticket = self.ticket_of(order, place).ok();
-        let Some(ticket) = ticket.filter(|it| self.card_issuer(it) == Some(first)) else {
-            return;
-        };
+        let Some(ticket) = ticket.filter(|it| self.card_issuer(it) == Some(first)) else { return };
         let (card, number) = (self.season_card(first, id), ticket.number);
-        if is_reissued || card.reissued_ms > 0 && ticket.generation == 0 {
+        if is_reissued || (card.reissued_ms > 0 && ticket.generation == 0) {
             self.replace_code(&ticket);
             // Only webhooks carry `Reissued`.
             let topic = if card.is_sent {
@@ -329,8 +317,7 @@ impl Sale {
 
     /// Forgets the changes of test orders. The keys stay, because they are sent only once.
     pub(crate) fn clear_season_cards(&mut self) {
-        let cards = Arc::make_mut(&mut self.extensions.season_cards);
-        cards.issuers.values_mut().for_each(|it| it.cards.clear());
+        Arc::make_mut(&mut self.extensions.season_cards).issuers.values_mut().for_each(|it| it.cards.clear());
     }
 
     /// Merges the changes of a recording. The resolver then applies and sends them.

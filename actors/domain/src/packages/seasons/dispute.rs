@@ -1,5 +1,5 @@
-//! Propagates a payment dispute to all events of a season ticket. The first event (the *coordinator*) takes the payment
-//! for all of them, so only it hears from the provider.
+//! Propagates a payment dispute to all events of a season ticket. Only the first event, which took the payment, hears
+//! from the provider.
 //!
 //! A lost dispute stays `Open` here, because the cancellation that follows it informs the other events.
 //!
@@ -69,9 +69,8 @@ impl Sale {
         mut season: Season,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        let amount = season.take_shares();
+        self.refund_all_shares(order, &mut season);
         season.dispute.status = DisputeStatus::Refunded;
-        self.repay_season(order, &season, amount);
         self.put_season(order, season);
         self.revoke_if_charged_back(order, changes)
     }

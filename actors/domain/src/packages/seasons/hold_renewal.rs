@@ -8,11 +8,11 @@ use onsale_core::ids::{BuyerId, HoldId, SeatRef};
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection;
 
+use super::renewal::{Offer, PURPOSE};
 use crate::command::Request;
 use crate::command::service::CommandResult;
 use crate::event::on_sale::SaleAction;
 use crate::holds::cart::CounterCart;
-use crate::packages::seasons::renewal::{Offer, PURPOSE};
 use crate::sale::Sale;
 
 impl Sale {

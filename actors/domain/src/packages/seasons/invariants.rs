@@ -1,7 +1,6 @@
 //! Checks that a sale's season-ticket records agree with its orders, holds and payments. Restores run these checks too.
 //!
-//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
-//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
+//! A purchase or cancellation is a *round* of two-phase commit, which *pins* (locks) the part in each event.
 
 use std::collections::BTreeSet;
 
@@ -16,20 +15,18 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn check_seasons(&self, report: &mut InvariantReporter<'_>) {
-        // Check each record, and collect the expected contents of the indexes.
         let (mut pinned_holds, mut with_step, mut awaiting_coordinator) =
             (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for (order, season) in self.seasons.iter().flat_map(|it| it.all()) {
+            let detail = || format!("{order:?} {season:?}");
             if !self.status_matches_order(order, season) {
-                let detail = format!("{order:?} {season:?}");
-                report("a season ticket's status matches its order", false, detail);
+                report("a season ticket's status matches its order", false, detail());
             }
             if season.is_pinned() && season.round == PURCHASE_ROUND {
                 pinned_holds.push((season.terms.hold, season.terms.partner));
             }
             if !self.shares_match_payment(order, season) {
-                let detail = format!("{order:?} {season:?}");
-                report("season shares add up to the payment", false, detail);
+                report("season shares add up to the payment", false, detail());
             }
             with_step.extend(season.has_step().then_some(order));
             awaiting_coordinator.extend(season.awaits_coordinator().then_some(order));
@@ -39,8 +36,7 @@ impl Sale {
             let has_shares = self.season(payment.order).is_some_and(|it| !it.kept.is_empty())
                 || self.purchase(payment.order).is_some();
             if payment.paying_charge().is_some() && !has_shares {
-                let detail = format!("{payment:?}");
-                report("a season payment is divided into shares", false, detail);
+                report("a season payment is divided into shares", false, format!("{payment:?}"));
             }
         }
         // Imports and exchanges pin holds too. A pinned hold's deadline is `PINNED_MS`, which never arrives.

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use onsale_core::ids::OrderId;
 
+use super::renewal::{BATCH_MAX, Invitation};
 use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::orders::outbox::OutboxTopic;
-use crate::packages::seasons::renewal::{BATCH_MAX, Invitation};
 use crate::protocol::EVENTS_MAX;
 use crate::sale::Sale;
 

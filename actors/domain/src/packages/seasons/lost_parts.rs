@@ -1,7 +1,5 @@
-//! Owes a buyer what the counter took for the lost parts of a season ticket whose purchase is reversed.
-//!
-//! An event that has lost its part has no order on which to owe its price. It passes the price along the other events,
-//! and the first that has a part takes it over.
+//! Records a refund for the parts of a counter-sold season ticket that a loss of data destroyed, once its purchase is
+//! reversed. An event that lost its part has no order to refund, so the next event that has one takes over the debt.
 
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::price::sum;
@@ -25,7 +23,6 @@ pub struct LostPart {
 stored!(LostPart: order event price tender);
 
 impl Sale {
-    /// Offers a lost part to the first of `events`.
     pub(super) fn pass_on_lost_part(&mut self, part: LostPart, events: &[SaleId]) {
         if let Some((next, rest)) = events.split_first() {
             self.send(*next, Message::LostSeasonPart { part, rest: rest.to_vec() });
@@ -53,9 +50,7 @@ impl Sale {
             return;
         }
         let mut money = self.money_of(order);
-        let Some(reversal) = money.reversals.last_mut() else {
-            return;
-        };
+        let Some(reversal) = money.reversals.last_mut() else { return };
         reversal.by_partner = reversal.by_partner.saturating_add(due);
         money.unpaid = money.unpaid.saturating_add(due);
         let number = money.reversals.len().saturating_sub(1) as u32;

@@ -1,5 +1,5 @@
 //! The messages between the events of a season ticket. Each event reports what is left of its share of the payment, and
-//! the first event announces disputes. A share only falls and a dispute only advances, so both can be restated.
+//! the first event announces disputes. A share only falls and a dispute only advances, so both can be resent.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,7 @@ use crate::orders::season_part::{DisputeStatus, Season, SeasonStatus, Share};
 use crate::protocol::Finding;
 use crate::sale::Sale;
 
-/// The most shares in one message.
-const SHARES_MAX: usize = 512;
+const SHARES_PER_MESSAGE_MAX: usize = 512;
 
 impl Sale {
     /// Has the first event refund the amount by which this event's share has fallen.
@@ -24,12 +23,9 @@ impl Sale {
     }
 
     pub(super) fn send_share(&mut self, order: OrderId) {
-        let Some(season) = self.season(order) else {
-            return;
-        };
-        let (first, Some(Share { event, left, .. })) = (season.terms.first, season.share) else {
-            return;
-        };
+        let Some(season) = self.season(order) else { return };
+        let Some(Share { event, left, .. }) = season.share else { return };
+        let first = season.terms.first;
         if event == first {
             self.refund_share(order, event, left);
         } else {
@@ -39,9 +35,7 @@ impl Sale {
 
     pub(crate) fn receive_season_shares(&mut self, peer: SaleId, shares: &[(OrderId, i64)]) {
         for &(order, left) in shares {
-            let Some(season) = self.season(order) else {
-                continue;
-            };
+            let Some(season) = self.season(order) else { continue };
             // A share that has risen means that its event has lost a return which was refunded here. Only staff know
             // the tickets. Returning them again refunds nothing more.
             let has_risen = season.standing == SeasonStatus::Sold
@@ -57,8 +51,7 @@ impl Sale {
     }
 
     pub(crate) fn announce_dispute(&mut self, order: OrderId) {
-        let due = self.season(order).filter(|it| it.has_dispute_to_announce());
-        if let Some(season) = due.cloned() {
+        if let Some(season) = self.season(order).filter(|it| it.has_dispute_to_announce()).cloned() {
             self.send_dispute(order, season);
         }
     }
@@ -87,12 +80,11 @@ impl Sale {
                     disputed.push((order, season.clone()));
                 }
             } else if let Some(share) = season.share {
-                let of_first = shares.entry(season.terms.first).or_default();
-                of_first.push((order, share.left));
+                shares.entry(season.terms.first).or_default().push((order, share.left));
             }
         }
         for (first, shares) in shares {
-            for shares in shares.chunks(SHARES_MAX).map(Vec::from) {
+            for shares in shares.chunks(SHARES_PER_MESSAGE_MAX).map(Vec::from) {
                 self.send(first, Message::SeasonShares { shares });
             }
         }

@@ -39,8 +39,7 @@ impl Sale {
         Some((held, season))
     }
 
-    /// Posts the sale of this event's part.
-    pub(super) fn post_share(&mut self, order: OrderId, share: Share) {
+    pub(super) fn post_sale_of_part(&mut self, order: OrderId, share: Share) {
         let fund = Fund { source: FundSource::Share { id: order }, amount: share.left };
         self.change_after_sale_record(order, |record| {
             record.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
@@ -53,8 +52,7 @@ impl Sale {
 
     /// Refunds, in the first event, all of an event's share but what is `left`.
     pub(crate) fn refund_share(&mut self, order: OrderId, event: SaleId, left: i64) {
-        let sold = self.season(order);
-        if let Some(mut season) = sold.filter(|it| it.standing == SeasonStatus::Sold).cloned() {
+        if let Some(mut season) = self.season(order).filter(|it| it.standing == SeasonStatus::Sold).cloned() {
             let amount = season.lower_share(event, left);
             // Refunds wait during a dispute. Track the other events' part, which a lost dispute has to account for.
             if season.is_disputed() && event != season.terms.first {
@@ -73,16 +71,21 @@ impl Sale {
             return;
         }
         self.checks_passed = true;
-        let before = self.season(order).into_iter().flat_map(|it| &it.kept);
-        let lowered = before.zip(&season.kept);
-        let payees = lowered.map(|(&(event, old), &(_, new))| (Payee::SeasonPart { event }, old.saturating_sub(new)));
-        let payees = Vec::from_iter(payees);
+        let lowered = self.season(order).into_iter().flat_map(|it| &it.kept).zip(&season.kept);
+        let payees = Vec::from_iter(
+            lowered.map(|(&(event, old), &(_, new))| (Payee::SeasonPart { event }, old.saturating_sub(new))),
+        );
         self.note_payees(FundSource::Payment { order }, &payees);
         let is_over = season.kept.iter().all(|(_, share)| *share == 0);
         let now_ms = self.now_ms;
         self.change_payments_and_draft(order, |payments| payments.schedule_refund(order, amount, is_over, now_ms));
         self.draft(Account::Clearing, amount);
         self.post(Cause::Return, order);
+    }
+
+    pub(super) fn refund_all_shares(&mut self, order: OrderId, season: &mut Season) {
+        let amount = season.take_shares();
+        self.repay_season(order, season, amount);
     }
 
     /// Clears all shares after a lost dispute, and returns their total. The caller must post the ledger draft.
@@ -110,10 +113,10 @@ impl Sale {
         let Some(season) = self.season(order).filter(is_due).cloned() else {
             return success();
         };
-        // Start a cancellation round and commit it at once (`true`). The money is gone, so no event may refuse.
-        let round = season.round.saturating_add(1);
+        // Start a cancellation round and commit it at once. The money is gone, so no event may refuse.
+        let (round, commits) = (season.round.saturating_add(1), true);
         let mut season = season.pinned_for(round, self.now_ms);
-        let seats = self.settle_part(order, &mut season, true, changes)?;
+        let seats = self.settle_part(order, &mut season, commits, changes)?;
         season.stage = Stage::Decided;
         self.put_season(order, season);
         Ok(seats)

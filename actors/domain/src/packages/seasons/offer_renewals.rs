@@ -10,13 +10,18 @@ use onsale_core::change::Change;
 use onsale_core::price::TICKETS_MAX;
 use onsale_core::rejection::Rejection;
 
+use super::renewal::{BATCH_MAX, Offer, PURPOSE, Period};
 use crate::command::service::{CommandResult, check_len, check_texts, success};
-use crate::packages::seasons::renewal::{BATCH_MAX, Offer, PURPOSE, Period};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
 
 impl Sale {
-    pub(crate) fn offer_renewals(&mut self, period: &Period, new: &[Offer], changes: &mut Vec<Change>) -> CommandResult {
+    pub(crate) fn offer_renewals(
+        &mut self,
+        period: &Period,
+        new: &[Offer],
+        changes: &mut Vec<Change>,
+    ) -> CommandResult {
         let offers = &self.extensions.renewals.offers;
         check_texts([&period.previous])?;
         check_len(new.len(), BATCH_MAX)?;

@@ -1,9 +1,8 @@
 //! One event's side of a season ticket's two-phase commit. Its part of the ticket is first *pinned* (prepared), and
 //! later *settled* (committed or aborted).
 //!
-//! Each such commit is a *round*: `PURCHASE_ROUND` is the first, and later ones are attempts to cancel. `SeasonStatus` says
-//! whether the season ticket is unsold, sold or cancelled. A `Share` is this event's portion of a single provider
-//! payment. The season's *first event* coordinates the commit and holds that payment.
+//! Each such commit is a *round*: first the purchase, and then attempts to cancel. The season's *first event*
+//! coordinates it and holds the provider payment, of which each event has a `Share`.
 
 use onsale_core::bounds::PINNED_MS;
 use onsale_core::change::Change;
@@ -87,8 +86,7 @@ impl Sale {
         self.move_deadline(held, PINNED_MS, changes)
     }
 
-    /// Begins a cancellation if `CancelOrder` would accept this event's part, or the organiser has already cancelled
-    /// it.
+    /// Begins a cancellation if `CancelOrder` would accept this event's part, or staff have already cancelled it.
     pub(crate) fn pin_order(&mut self, order: OrderId, season: Season, round: u32) -> Result<(), Rejection> {
         self.check_part_refund(order, &season, self.now_ms)?;
 
@@ -127,8 +125,7 @@ impl Sale {
         };
         // A cancellation: on commit, refund the part. An abort changes nothing.
         if season.round != PURCHASE_ROUND {
-            let is_sold = season.standing == SeasonStatus::Sold;
-            if !commits || !is_sold {
+            if !commits || season.standing != SeasonStatus::Sold {
                 return success();
             }
             if season.is_return {
@@ -164,7 +161,7 @@ impl Sale {
             return Ok(done.seats);
         };
         let seats = self.place_order(held, order, new, &terms.payment, changes);
-        self.post_share(order, share);
+        self.post_sale_of_part(order, share);
         self.apply_checkout(order);
         Ok(seats)
     }
@@ -210,8 +207,7 @@ impl Sale {
         let seats = self.settle_part(order, &mut season, refusal.is_none(), changes)?;
 
         if season.standing != SeasonStatus::Sold {
-            let amount = season.take_shares();
-            self.repay_season(order, &season, amount);
+            self.refund_all_shares(order, &mut season);
         }
         (season.stage, season.refusal) = (Stage::Decided, refusal);
         self.put_season(order, season);

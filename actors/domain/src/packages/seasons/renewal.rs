@@ -1,7 +1,7 @@
 //! Renewals: until a deadline, the holders of one season's tickets can buy the same seats for the next.
 //!
 //! Each event of the new season has an `Offer` for each old order, and keeps its seats as house seats, so they return
-//! there from an abandoned checkout. It releases the rest at the deadline, by log time. Each event of the old season
+//! there from an abandoned checkout. It releases them at the deadline, by log time. Each event of the old season
 //! has the `Invitation`, from which an order's secret *renewal code* is derived. A corrected email address gets a new
 //! code, and the event that sent the invitation tells the new season to refuse the earlier ones.
 
@@ -102,6 +102,7 @@ impl Period {
 
 impl Offers {
     fn find(&self, code: u128) -> Option<&Offer> {
+        // See `code_after` for the layout.
         let (_, offer) = self.all.range(((code >> 64) << 64)..).next()?;
         let version = u32::try_from((code >> 48) & 0xFFFF).ok()?;
         let is_current = self.email_changes.get(&offer.order).is_none_or(|it| *it <= version);
@@ -153,9 +154,7 @@ impl Sale {
 
     fn revoke_renewal_codes(&mut self, orders: &[OrderId]) {
         let invitation = self.extensions.renewals.invitation.clone();
-        let Some(invitation) = invitation.filter(|it| self.now_ms < it.period.until_ms) else {
-            return;
-        };
+        let Some(invitation) = invitation.filter(|it| self.now_ms < it.period.until_ms) else { return };
         let counts = orders.iter().map(|it| (*it, self.email_changes(*it)));
         let counts = Vec::from_iter(counts.filter(|(_, count)| *count > 0));
         for event in &invitation.events {
@@ -174,7 +173,6 @@ impl Sale {
         }
     }
 
-    /// Records the order of a hold, if that is a renewal.
     pub(super) fn record_renewal(&mut self, hold: HoldId, order: OrderId) {
         let offers = &mut self.extensions.renewals.offers;
         if offers.orders.contains_key(&hold) {
@@ -225,9 +223,8 @@ impl Sale {
         let (offers, mut kept) = (&self.extensions.renewals.offers, BTreeMap::<u16, u32>::new());
         let is_accepted = |code| offers.holds.get(code).and_then(|hold| *offers.orders.get(hold)?).is_some();
         for (code, offer) in &offers.all {
-            let mut standing = offer.places.iter().filter(|(seat, _)| !self.seating.is_seated(seat.section)).peekable();
-            if standing.peek().is_some() && !is_accepted(code) {
-                for (seat, _) in standing {
+            for (seat, _) in &offer.places {
+                if !self.seating.is_seated(seat.section) && !is_accepted(code) {
                     let count = kept.entry(seat.section).or_default();
                     *count = count.saturating_add(1);
                 }

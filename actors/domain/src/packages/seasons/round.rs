@@ -1,4 +1,5 @@
-//! The transaction that buys or cancels a season ticket in all of its events.
+//! The two-phase commit that buys or cancels a season ticket in all of its events. Each event has one *part* of the
+//! ticket, which it *pins* (locks) to prepare, and *settles* after the decision.
 //!
 //! Every step looks at the event's record first. An earlier release, a reinstatement, or a transaction that the first
 //! event has lost may already have pinned or settled the part.
@@ -70,9 +71,7 @@ impl Sale {
         counter: Option<CounterShares<'_>>,
         changes: &mut Vec<Change>,
     ) {
-        let Some(season) = self.season(order).cloned() else {
-            return;
-        };
+        let Some(season) = self.season(order).cloned() else { return };
         self.share_season_key(order);
         let round = Round {
             order,
@@ -123,8 +122,7 @@ impl Sale {
 
     /// Returns the order and the number of each round that has an open transaction here.
     pub(crate) fn open_rounds(&self) -> impl Iterator<Item = (OrderId, u32)> {
-        let rounds = self.protocol().open.values().filter_map(Round::of);
-        rounds.map(|round| (round.order, round.number))
+        self.protocol().open.values().filter_map(Round::of).map(|round| (round.order, round.number))
     }
 }
 
@@ -134,8 +132,7 @@ impl Part for Round {
     }
 
     fn orders(&self, plan: &Plan) -> Vec<(SaleId, OrderId)> {
-        let events = core::iter::once(&plan.coordinator).chain(&plan.participants);
-        events.map(|event| (*event, self.order)).collect()
+        core::iter::once(&plan.coordinator).chain(&plan.participants).map(|event| (*event, self.order)).collect()
     }
 
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -215,8 +212,7 @@ impl Part for Round {
         let is_sold = |it: &&Season| self.is_purchase() && it.standing == SeasonStatus::Sold;
         if let Some(mut season) = self.record(sale).filter(is_sold).cloned() {
             sale.cancel_part(self.order, &mut season, ReversalReason::Imposed, cx.changes);
-            let amount = season.take_shares();
-            sale.repay_season(self.order, &season, amount);
+            sale.refund_all_shares(self.order, &mut season);
             sale.put_season(self.order, season);
         }
         if let Some((tender, _)) = self.counter_sale() {
@@ -395,7 +391,8 @@ impl Round {
         let mut season = self.record(sale).ok_or(Rejection::UnknownOrder)?.clone();
         // A cancellation proves that the purchase was committed.
         if season.round == PURCHASE_ROUND {
-            sale.settle_part(order, &mut season, true, cx.changes)?;
+            let commits = true;
+            sale.settle_part(order, &mut season, commits, cx.changes)?;
         }
         if season.standing == SeasonStatus::Unsold {
             return Err(Rejection::UnknownOrder);
@@ -412,8 +409,7 @@ impl Round {
             if season.standing == SeasonStatus::Sold {
                 sale.cancel_part(order, &mut season, reason, cx.changes);
             }
-            let amount = season.take_shares();
-            sale.repay_season(order, &season, amount);
+            sale.refund_all_shares(order, &mut season);
         }
         season.round = season.round.max(self.number);
         (season.stage, season.refusal) = (Stage::Settled, None);

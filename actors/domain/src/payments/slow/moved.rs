@@ -1,4 +1,4 @@
-//! Carries a change of date or venue to the buyers whose payment is awaited.
+//! Adjusts the deadlines of awaited bank transfers and debits when an event is rescheduled, and notifies the buyers.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;
@@ -67,7 +67,7 @@ impl Sale {
             .fold(hold.placed_at_ms.saturating_add(u32::MAX.into()), u64::min)
     }
 
-    /// Returns the end of a wait that no date cuts short, so that correcting a mistyped date restores it.
+    /// Returns the end of the wait regardless of the event's date, so that correcting a mistyped date restores it.
     fn full_wait_ms(&self, payment: &Payment) -> u64 {
         let wait_ms = match (payment.transfer(), &self.policy().bank_transfer) {
             // Another event of the basket may have shortened it.

@@ -56,15 +56,14 @@ impl Sale {
         }
         check_len(bookings.len().max(payment.charges.len()), BOOKINGS_MAX)?;
         // An excess is recorded under the booking's reference with a `+` appended, which must be unused.
-        let excess_name = PaymentReference::new(&[name.reference.as_bytes(), b"+"].concat());
-        let excess_name = ChargeName {
-            provider: name.provider,
-            reference: excess_name.filter(|it| !used.contains(&it)).ok_or(Rejection::UnknownPayment)?,
-        };
+        let reference = PaymentReference::new(&[name.reference.as_bytes(), b"+"].concat());
+        let reference = reference.filter(|it| !used.contains(&it)).ok_or(Rejection::UnknownPayment)?;
+        let excess_name = ChargeName { provider: name.provider, reference };
         let money_of = |amount| Money { amount, ..money };
         let late = payment.late_instalments();
-        let (first, before) = late.clone().or_else(|| payment.instalments()).unwrap_or((name.clone(), money_of(0)));
-        let total = before.amount.saturating_add(money.amount);
+        let (first_name, received) =
+            late.clone().or_else(|| payment.instalments()).unwrap_or((name.clone(), money_of(0)));
+        let total = received.amount.saturating_add(money.amount);
         let excess = total.saturating_sub(payment.money.amount);
 
         let mut seats = SeatRuns::default();
@@ -73,16 +72,16 @@ impl Sale {
             // No seats are waiting for this money any more.
             self.store_unused_charge(order, name, money, ChargeDisposition::Owed);
         } else if excess < 0 && was_in_time {
-            self.owe_instalments(order, &first, money_of(total));
+            self.owe_instalments(order, &first_name, money_of(total));
         } else if excess < 0 {
-            self.store_unused_charge(order, &first, money_of(total), ChargeDisposition::Unmatched);
+            self.store_unused_charge(order, &first_name, money_of(total), ChargeDisposition::Unmatched);
             self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
             if let Some(expired) = payment.lapsed.as_ref().filter(|_| late.is_some()) {
                 self.await_shared(payment.hold, &expired.price)?;
-                self.store_unused_charge(order, &first, before, ChargeDisposition::Unmatched);
+                self.store_unused_charge(order, &first_name, received, ChargeDisposition::Unmatched);
             }
-            seats = self.apply_charge(order, &first, payment.money, false, changes)?.seats;
+            seats = self.apply_charge(order, &first_name, payment.money, false, changes)?.seats;
             if excess > 0 {
                 self.store_unused_charge(order, &excess_name, money_of(excess), ChargeDisposition::Owed);
             }
@@ -105,8 +104,7 @@ impl Sale {
         });
     }
 
-    /// Adds or replaces a charge that does not pay for its order, and posts the difference to the ledger as stray
-    /// money.
+    /// Adds or replaces a charge that does not pay for its order, and posts the difference.
     pub(crate) fn store_unused_charge(
         &mut self,
         order: OrderId,

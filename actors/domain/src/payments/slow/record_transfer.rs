@@ -43,7 +43,7 @@ pub enum Transfer {
     TaxPassedOn {
         rate_ppm: u32,
     },
-    /// An organiser's own agent has paid it. Since log level 4.
+    /// An agent has paid its organiser. Since log level 4.
     AgentPaidIn {
         partner: PartnerId,
     },
@@ -79,8 +79,7 @@ impl Sale {
             Transfer::VoucherSold { key, .. } if amount < 0 => self.voucher(key).unwrap_or(0),
             _ => AMOUNT_MAX,
         };
-        // Voucher amounts must be multiples of the price list's smallest unit (its step), unless they empty the
-        // voucher.
+        // Voucher amounts must be multiples of the price list's step, unless they empty the voucher.
         let is_off_step = self.has(Feature::ChargeableAmounts)
             && matches!(transfer, Transfer::VoucherSold { .. })
             && amount != max.saturating_neg()

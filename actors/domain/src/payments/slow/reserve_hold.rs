@@ -3,8 +3,6 @@
 //!
 //! A reservation is a hold in every other way. Its contact is stored as the checkout of an order with the hold's ID, so
 //! `DropCheckouts` removes it after the hold has ended.
-//!
-//! An *envelope* is an encrypted record of personal data in the sale's vault.
 
 use std::sync::Arc;
 
@@ -22,7 +20,7 @@ use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 
 const RESERVATIONS_MAX: usize = 2_000;
-/// An earlier date leaves at least this long to collect, so that a mistyped one ends no reservation.
+/// Rescheduling leaves at least this long to collect, so that a mistyped date ends no reservation.
 const NOTICE_MS: u64 = 3_600_000;
 
 impl Sale {
@@ -49,7 +47,6 @@ impl Sale {
         }
 
         self.checks_passed = true;
-        // Discard any earlier contact.
         self.take_reservation_contact(id);
         let origin = Origin::Checkout { order: OrderId(id.0), hold: Some(id), place: None, group: 0 };
         self.store_staff_envelope(partner, origin, contact);

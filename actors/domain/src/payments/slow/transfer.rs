@@ -1,4 +1,4 @@
-//! A bank transfer, as the organiser's bank book sees it.
+//! Summarises an order's bank transfer, so that the lines of a bank statement can be matched to it.
 
 use onsale_core::ids::SaleId;
 use onsale_core::orders::{Deal, Money, Payment, Stage};
@@ -27,16 +27,16 @@ stored!(Transfer: [635: 1 expired_with] reference price is_awaited is_paid recei
 impl Transfer {
     pub fn of(payment: &Payment) -> Option<Transfer> {
         let (transfer, price) = (payment.transfer()?, payment.money);
-        let text = |name: &[u8]| String::from_utf8_lossy(name).into_owned();
+        let name_of = |name: &[u8]| String::from_utf8_lossy(name).into_owned();
         let (mut entries, mut held) = (Vec::new(), Vec::new());
         for &(ref name, amount) in &transfer.bookings {
-            entries.push((text(name.as_bytes()), Money { amount, ..price }));
+            entries.push((name_of(name.as_bytes()), Money { amount, ..price }));
         }
         for charge in payment.charges.iter().filter(|it| it.elsewhere.is_none()) {
             let money = |amount| Money { amount, ..charge.money };
             // A credit in another currency is stored only as a charge.
             if charge.money.currency != price.currency {
-                entries.push((text(charge.reference.as_bytes()), charge.money));
+                entries.push((name_of(charge.reference.as_bytes()), charge.money));
             }
             let outside = charge.outside_refunds();
             for (_, refund) in outside.manual.iter().chain(&outside.refunds) {

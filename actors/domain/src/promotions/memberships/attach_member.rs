@@ -3,8 +3,8 @@
 use onsale_core::ids::{HoldId, PartnerId};
 use onsale_core::rejection::Rejection;
 
+use super::Member;
 use crate::command::service::{CommandResult, success};
-use crate::promotions::memberships::Member;
 use crate::sale::Sale;
 
 impl Sale {

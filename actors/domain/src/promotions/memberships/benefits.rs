@@ -1,4 +1,4 @@
-//! What cards have used in one event: member tickets, and entries without a ticket.
+//! Tracks what membership cards have used in one event: member tickets, and entries without a ticket.
 //!
 //! A *claim* ties a hold to a member's cards. Tickets are counted from the claims' current prices, so a released hold or
 //! a refund needs no bookkeeping.
@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use onsale_core::ids::{HoldId, OrderId};
-use onsale_core::price::{Price, PurchaseOptions, ShortString};
+use onsale_core::price::{List, Price, PurchaseOptions, ShortString};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
@@ -48,12 +48,12 @@ stored!(Visit: day scan_id is_exit);
 
 impl Memberships {
     fn cards_of(&self, hold: HoldId) -> BTreeSet<CardKey> {
-        self.cards_by_hold.range((hold, 0)..=(hold, CardKey::MAX)).map(|it| it.1).collect()
+        self.cards_by_hold.range((hold, 0)..=(hold, CardKey::MAX)).map(|(_, card)| card).collect()
     }
 
     fn holds_of(&self, cards: &BTreeSet<CardKey>) -> BTreeSet<HoldId> {
         let of_card = |card: &CardKey| self.holds_by_card.range((*card, HoldId(0))..=(*card, HoldId(u128::MAX)));
-        cards.iter().flat_map(of_card).map(|it| it.1).collect()
+        cards.iter().flat_map(of_card).map(|(_, hold)| hold).collect()
     }
 
     fn remove_claim(&mut self, hold: HoldId) {
@@ -82,6 +82,10 @@ impl Memberships {
     }
 }
 
+fn is_for_members(list: &List, rule: impl Into<usize>) -> bool {
+    list.limits.get(rule.into()).is_some_and(|it| !it.audience.members.is_empty())
+}
+
 impl Sale {
     fn member_claim(&self, hold: HoldId) -> Option<Claim> {
         self.memberships()?.claims.get(hold)
@@ -101,11 +105,8 @@ impl Sale {
         let by_type = (0..=u16::MAX).zip(&price.tickets).filter(|(_, ticket)| {
             list.types.get(usize::from(ticket.kind)).is_some_and(|it| !it.audience.members.is_empty())
         });
-        let by_rule = price
-            .discounts
-            .iter()
-            .filter(|off| list.limits.get(usize::from(off.rule)).is_some_and(|it| !it.audience.members.is_empty()));
-        BTreeSet::from_iter(by_type.map(|it| it.0).chain(by_rule.map(|off| off.ticket))).len() as u32
+        let by_rule = price.discounts.iter().filter(|discount| is_for_members(list, discount.rule));
+        BTreeSet::from_iter(by_type.map(|(index, _)| index).chain(by_rule.map(|discount| discount.ticket))).len() as u32
     }
 
     /// Returns whether a card has entered this event, or has member tickets for it.
@@ -133,10 +134,8 @@ impl Sale {
     pub(crate) fn has_member_discount(&self, order: OrderId) -> bool {
         let first = self.orders.get(self.first_order(order));
         first.is_some_and(|it| self.member_claim(it.hold).is_some())
-            && self.listed_price_of_order(order).is_some_and(|it| {
-                let mut rules =
-                    it.price.discounts.iter().filter_map(|off| it.price_list.list.limits.get(usize::from(off.rule)));
-                rules.any(|rule| !rule.audience.members.is_empty())
+            && self.listed_price_of_order(order).is_some_and(|priced| {
+                priced.price.discounts.iter().any(|discount| is_for_members(&priced.price_list.list, discount.rule))
             })
     }
 
@@ -222,6 +221,7 @@ impl Sale {
     /// Returns whether a scan is new. A card enters once a day, and again after an exit was scanned.
     pub(crate) fn check_visit(&self, card: CardKey, visit: Visit) -> Result<bool, Rejection> {
         let today = self.memberships().and_then(|it| it.visits.get(card)).filter(|last| last.day >= visit.day);
+        // Ignore a repeated scan, and an exit without an entry.
         if today.map_or(visit.is_exit, |last| last == visit) {
             return Ok(false);
         }

@@ -1,4 +1,4 @@
-//! The cards of a plan: their periods, renewals and status.
+//! Membership cards: their periods, renewals and status. Each is a ticket of a *plan*, an event that sells memberships.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,6 +19,7 @@ use crate::sale::Sale;
 
 /// The place under which an order's period is stored. It applies to the cards without a record of their own.
 const WHOLE_ORDER: u16 = u16::MAX;
+/// A card can be renewed this long before it ends, but at most 10 days for each month of its term.
 const RENEWAL_DAYS: u16 = 60;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -155,7 +156,6 @@ impl Sale {
         Some(self.card_record(ticket.order, ticket.number.place)?.period)
     }
 
-    /// Describes what a ticket is for. A card has a period of its own.
     pub fn product_of_ticket(&self, ticket: &Ticket) -> Product<'_> {
         let mut product = self.product_of_type(ticket.place.section, self.ticket_class(ticket).kind);
         if let Some((plan, period)) = self.membership_plan().zip(self.card_period(ticket)) {
@@ -250,11 +250,9 @@ impl Sale {
         }
     }
 
-    /// Makes an order's cards renew those of the same address that are due. They gain the days that were left.
+    /// Lets an order's cards renew the due cards of the same email address. The new cards gain the days that were left.
     pub(crate) fn renew_cards(&mut self, order: OrderId) {
-        let Some(term) = self.membership_plan().map(|it| it.term) else {
-            return;
-        };
+        let Some(term) = self.membership_plan().map(|it| it.term) else { return };
         let address = self.contact(order).map_or(0, |it| it.tags.mail);
         if address == 0 || self.first_order(order) != order || self.is_imported(order) {
             return;
@@ -271,7 +269,7 @@ impl Sale {
         }
     }
 
-    /// Returns what a change would do to a card's dates, if anything.
+    /// Returns `None` if the change keeps the card's dates.
     pub(crate) fn redating(&self, change: &CardChange) -> Option<Redating> {
         let CardChange { order, place, period, .. } = *change;
         let (before, after) = (self.card_record(order, place)?.period, period?);
@@ -287,8 +285,7 @@ impl Sale {
     }
 
     pub(crate) fn change_member_card(&mut self, change: &CardChange) {
-        let old = self.card_record(change.order, change.place);
-        if let Some(mut record) = old.or(change.period.map(Record::new)) {
+        if let Some(mut record) = self.card_record(change.order, change.place).or(change.period.map(Record::new)) {
             record.period = change.period.unwrap_or(record.period);
             record.is_ended = change.is_ended.unwrap_or(record.is_ended);
             let today = self.membership_plan().map(|it| it.day(self.now_ms));

@@ -2,8 +2,8 @@
 
 use onsale_core::ids::SaleId;
 
+use super::EVENTS_MAX;
 use crate::command::service::{CommandResult, check_len, success};
-use crate::promotions::memberships::EVENTS_MAX;
 use crate::sale::Sale;
 
 impl Sale {

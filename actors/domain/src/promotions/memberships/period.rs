@@ -49,11 +49,11 @@ fn last_day(first: Day, months: u16) -> Option<Day> {
         let february = if year.is_multiple_of(4) && year != 2100 { 29 } else { 28 };
         [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     });
-    let all = lengths.scan(0, |next: &mut Day, length| {
+    let month_ranges = lengths.scan(0, |next: &mut Day, length| {
         let start = std::mem::replace(next, next.checked_add(length)?);
         Some(start..*next)
     });
-    let mut later = all.skip_while(|month| month.end <= first).peekable();
+    let mut later = month_ranges.skip_while(|month| month.end <= first).peekable();
     let offset = first.checked_sub(later.peek()?.start)?;
     let month = later.nth(months.into())?;
     month.start.saturating_add(offset).min(month.end).checked_sub(1)
@@ -62,7 +62,7 @@ fn last_day(first: Day, months: u16) -> Option<Day> {
 impl Plan {
     fn offset_ms(&self, at_ms: u64) -> i64 {
         let end = self.offsets.partition_point(|(from_ms, _)| *from_ms <= at_ms);
-        self.offsets.get(end.saturating_sub(1)).map_or(0, |it| it.1)
+        self.offsets.get(end.saturating_sub(1)).map_or(0, |(_, offset_ms)| *offset_ms)
     }
 
     pub fn day(&self, at_ms: u64) -> Day {
@@ -74,6 +74,7 @@ impl Plan {
         let midnight = |day: Day| {
             let local_ms = u64::from(day).saturating_mul(DAY_MS);
             let with_offset_at = |at_ms| local_ms.saturating_add_signed(self.offset_ms(at_ms).saturating_neg());
+            // The first pass only estimates the instant whose offset applies.
             with_offset_at(with_offset_at(local_ms))
         };
         (midnight(period.first), midnight(period.last.saturating_add(1)))

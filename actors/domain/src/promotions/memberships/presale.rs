@@ -13,7 +13,6 @@ impl Sale {
         self.orders.prices().and_then(|it| it.list(it.version())).map_or(0, |it| it.list.presale_until_ms)
     }
 
-    /// Returns whether these options ask for a season ticket of an event that has a presale.
     #[inline]
     pub(crate) fn is_season_with_presale(&self, options: &PurchaseOptions) -> bool {
         options.member.is(SEASON_CLASS) && self.presale_until_ms() > 0

@@ -1,4 +1,5 @@
-//! `ChangeOfferCodes`: removes normalized codes, or all for `None`, and then adds codes.
+//! `ChangeOfferCodes`: removes and then adds promo codes of an offer that several events share. `remove` lists
+//! normalized codes, and `None` removes all.
 
 use std::sync::Arc;
 
@@ -6,8 +7,8 @@ use onsale_core::price::ID_MAX;
 use onsale_core::promo_codes::Codes;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{CommandResult, success};
-use crate::promotions::shared_codes::offers::CODES_MAX;
+use super::offers::CODES_MAX;
+use crate::command::service::{CommandResult, check_len, success};
 use crate::protocol::Serial;
 use crate::sale::Sale;
 
@@ -23,9 +24,7 @@ impl Sale {
             codes.remove(key);
         }
         for (key, code) in add {
-            if key.len().max(code.len()) > ID_MAX {
-                return Err(Rejection::TooMuchToKeep { max: ID_MAX as u32 });
-            }
+            check_len(key.len().max(code.len()), ID_MAX)?;
             // An existing code keeps its spelling, under which the events count its uses.
             codes.entry(key.clone()).or_insert_with(|| code.clone());
         }

@@ -1,4 +1,4 @@
-//! Checks the offers of organisers against the holds and orders of their events.
+//! Checks that each organiser's count of shared promo codes matches the holds and orders of its events.
 
 use std::collections::BTreeMap;
 
@@ -13,19 +13,16 @@ pub fn check(actors: &BTreeMap<SaleId, &Sale>) -> Vec<String> {
     let mut violations = Vec::new();
     let mut findings = actors.values().flat_map(|it| &it.protocol().discrepancies);
     let is_reported = findings.any(|it| matches!(it.finding, Finding::Overspent { .. }));
-    let organisers = actors.iter().filter_map(|(id, it)| Some((*id, it.organiser()?)));
-    for (owner, organiser) in organisers {
+    for (owner, organiser) in actors.iter().filter_map(|(id, it)| Some((*id, it.organiser()?))) {
         for (id, offer) in &organiser.offers.all {
             let terms = &offer.current.terms;
-            let mut fail = |what: String| violations.push(format!("offer {:?}: {what}", terms.target.id));
+            let mut fail = |problem: String| violations.push(format!("offer {:?}: {problem}", terms.target.id));
             let mut totals = BTreeMap::new();
             for (event, account) in &offer.accounts {
                 for (counter, amount) in account.claims() {
                     add(&mut totals, (account.participation.is_test, counter.normalized()), *amount);
                 }
-                let Some(sale) = actors.get(event).filter(|_| !account.has_left) else {
-                    continue;
-                };
+                let Some(sale) = actors.get(event).filter(|_| !account.has_left) else { continue };
                 let Some(share) = sale.share((owner, *id)).filter(|it| it.current == offer.current) else {
                     fail(format!("{event:?} lacks its terms"));
                     continue;

@@ -1,9 +1,10 @@
-//! `ListOfferEvents`: replaces the list of events, unless the caller's directory is out of date.
+//! `ListOfferEvents`: updates the events that an organiser's shared promo codes can cover, unless the caller's cluster
+//! map is out of date.
 
 use std::sync::Arc;
 
+use super::offers::{Cause, Events};
 use crate::command::service::{CommandResult, success};
-use crate::promotions::shared_codes::offers::{Cause, Events};
 use crate::sale::Sale;
 
 impl Sale {
@@ -13,7 +14,7 @@ impl Sale {
         if offers.map_version <= map_version {
             let cause = if offers.events.is_some() { Cause::NewTerms } else { Cause::LostData };
             (offers.map_version, offers.events) = (map_version, Some(Arc::new(events.clone())));
-            self.change_offers(|offer, _, outbox| offer.cover(events, cause, outbox));
+            self.change_all_offers(|offer, _, outbox| offer.cover(events, cause, outbox));
         }
         success()
     }

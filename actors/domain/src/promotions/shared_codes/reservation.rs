@@ -1,7 +1,8 @@
-//! Reserves what one hold needs of the shared limits.
+//! Asks the organiser for the uses of shared promo codes that one hold needs. The hold is rejected as pending until the
+//! answer arrives, and its caller retries.
 //!
 //! A reservation lasts from a command's first attempt to its final outcome. If the organiser denies it, the next attempt
-//! is priced with what is left, exactly as under a limit of the event's own.
+//! is priced with what is left.
 
 use onsale_core::ids::{HoldId, SaleId};
 use onsale_core::orders::Prices;
@@ -12,9 +13,9 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use super::ToOrganiser;
+use super::offers::GetAllowance;
 use super::share::{Share, ShareId};
 use crate::command::{Command, Service};
-use crate::promotions::shared_codes::offers::GetAllowance;
 use crate::protocol::Serial;
 use crate::sale::Sale;
 
@@ -66,8 +67,7 @@ impl Sale {
     /// Returns the limits within which a hold must be priced, because the organiser has denied it more.
     #[cold]
     pub(crate) fn allowances(&self, hold: HoldId) -> Vec<Allowance> {
-        let shares = &self.extensions.shares;
-        Vec::from_iter(shares.all.values().filter_map(|share| {
+        Vec::from_iter(self.extensions.shares.all.values().filter_map(|share| {
             let (mut left, prices) = (share.reservations.get(&hold)?.left.clone(), self.orders.prices()?);
             for (counter, amount) in &mut left {
                 *amount = amount.saturating_add(share.released(prices, counter));
@@ -77,10 +77,9 @@ impl Sale {
         }))
     }
 
-    /// Returns what to ask which organiser, to learn whether a quoted price is still available.
+    /// Returns the queries, each with its organiser, that show whether a quoted price is still available.
     pub fn allowance_queries(&self, price: &Price) -> Vec<(SaleId, GetAllowance)> {
-        let shares = self.extensions.shares.all.iter();
-        Vec::from_iter(shares.filter_map(|((organiser, offer), share)| {
+        Vec::from_iter(self.extensions.shares.all.iter().filter_map(|((organiser, offer), share)| {
             let terms = &share.current.terms;
             let entered = price.codes.all().iter().filter(|it| it.target == terms.target);
             entered.clone().next()?;
@@ -99,7 +98,7 @@ impl Sale {
     pub(crate) fn reserve_shared(&mut self, hold: HoldId, price: &Price) -> Result<(), Rejection> {
         let mut result = Ok(());
         for id in self.share_ids() {
-            let need = self.share(id).zip(self.orders.prices()).map(|(share, prices)| share.need(prices, price));
+            let need = self.share_with_prices(id).map(|(share, prices)| share.need(prices, price));
             if let Some(need) = need.filter(|need| !need.is_empty()) {
                 match self.reserve_from(id, hold, need) {
                     Err(pending) if pending.is_pending() => result = Err(pending),
@@ -137,7 +136,8 @@ impl Sale {
             }
         }
         // While the organiser does not answer, buyers are refused at once and its queue does not grow.
-        let oldest = self.protocol().outgoing.get(&id.0).and_then(|queue| queue.front());
+        let (organiser, _) = id;
+        let oldest = self.protocol().outgoing.get(&organiser).and_then(|queue| queue.front());
         if oldest.is_some_and(|it| now_ms.saturating_sub(it.serial.issued_at_ms()) >= WAIT_MS)
             || self.check_protocol_capacity().is_err()
         {
@@ -175,13 +175,12 @@ impl Sale {
     pub(crate) fn settle_shares(&mut self, command: &Command<'_>, outcome: &Outcome) {
         let is_pending = matches!(outcome, Outcome::Rejected(rejection) if rejection.is_pending());
         let shares = &self.extensions.shares;
-        let hold = shares.due_ms.filter(|_| !is_pending).and_then(|_| self.priced_hold(command));
+        let hold = if is_pending || shares.due_ms.is_none() { None } else { self.hold_priced_by(command) };
         let hold = hold.filter(|hold| shares.all.values().any(|it| it.reservations.contains_key(hold)));
         self.report_shared_use(hold.as_slice());
     }
 
-    /// Returns the hold for which a command may have made a reservation.
-    fn priced_hold(&self, command: &Command<'_>) -> Option<HoldId> {
+    fn hold_priced_by(&self, command: &Command<'_>) -> Option<HoldId> {
         match command {
             Command::PlaceHold(place) => Some(place.hold),
             Command::ChangeHold(change) => Some(change.hold),

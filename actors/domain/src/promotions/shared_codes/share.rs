@@ -1,4 +1,5 @@
-//! An event's side of its organiser's offers: it follows their terms, and reports its use after every command.
+//! An event's *share* in a promo code offer that spans events. The event follows the organiser's terms, and reports its
+//! use after every command: as an update of what changed, or as a *statement* of everything.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -80,15 +81,13 @@ impl Share {
     /// Returns the event's use of a counter. A rule of the same name that needs no code adds nothing.
     pub fn used(&self, prices: &Prices, counter: &Counter) -> i64 {
         let target = &self.current.terms.target;
-        let moved = amount_of(&self.moved, counter);
-        let used = prices.used(target, counter).saturating_add(moved);
+        let used = prices.used(target, counter).saturating_add(amount_of(&self.moved, counter));
         if prices.is_automatic(target) { used.min(amount_of(&self.reported, counter)) } else { used }
     }
 
     pub fn usage(&self, prices: &Prices) -> Amounts {
         let target = &self.current.terms.target;
-        let counters = prices.counters(prices.codes.in_use(target));
-        let counters = counters.chain(self.moved.keys().cloned());
+        let counters = prices.counters(prices.codes.in_use(target)).chain(self.moved.keys().cloned());
         let all = counters.map(|counter| (counter.clone(), self.used(prices, &counter)));
         collect_map(all.filter(|(_, used)| *used != 0))
     }
@@ -101,6 +100,10 @@ impl Sale {
 
     pub(super) fn share(&self, id: ShareId) -> Option<&Share> {
         self.extensions.shares.all.get(&id).map(Arc::as_ref)
+    }
+
+    pub(super) fn share_with_prices(&self, id: ShareId) -> Option<(&Share, &Prices)> {
+        self.share(id).zip(self.orders.prices())
     }
 
     pub(super) fn share_mut(&mut self, id: ShareId) -> Option<&mut Share> {
@@ -146,9 +149,7 @@ impl Sale {
     }
 
     fn replace_shared_codes(&mut self, id: ShareId, added: VersionedCodes) {
-        let Some(share) = self.share_mut(id).filter(|it| it.added.version <= added.version) else {
-            return;
-        };
+        let Some(share) = self.share_mut(id).filter(|it| it.added.version <= added.version) else { return };
         share.added = added.clone();
         let target = share.current.terms.target.clone();
         // The event's own copy of a code would stay valid after the organiser has withdrawn it.
@@ -208,8 +209,7 @@ impl Sale {
         }
         let result = work(self);
         for (id, used, counter) in before {
-            let both = self.share(id).zip(self.orders.prices());
-            let left = both.map_or(used, |(share, prices)| share.used(prices, &counter));
+            let left = self.share_with_prices(id).map_or(used, |(share, prices)| share.used(prices, &counter));
             if let Some(share) = self.share_mut(id).filter(|_| left < used) {
                 add(&mut share.moved, counter, used.saturating_sub(left));
             }
@@ -220,12 +220,10 @@ impl Sale {
     /// Reports what has changed, and ends the reservations of the `decided` holds.
     pub(super) fn report_shared_use(&mut self, decided: &[HoldId]) {
         let is_test = self.rules().test_mode;
-        let Some(prices) = self.orders.prices_mut() else {
-            return;
-        };
-        let (changes, situation) = (prices.take_shared_changes(), (prices.version(), is_test));
-        if changes.is_stale || self.extensions.shares.stated_for != situation {
-            self.extensions.shares.stated_for = situation;
+        let Some(prices) = self.orders.prices_mut() else { return };
+        let (changes, basis) = (prices.take_shared_changes(), (prices.version(), is_test));
+        if changes.is_stale || self.extensions.shares.stated_for != basis {
+            self.extensions.shares.stated_for = basis;
             self.index_shares();
             for id in self.share_ids() {
                 self.send_statement(id);
@@ -239,9 +237,7 @@ impl Sale {
     }
 
     fn send_use_update(&mut self, id: ShareId, codes: &[String], decided: &[HoldId]) {
-        let Some((share, prices)) = self.share(id).zip(self.orders.prices()) else {
-            return;
-        };
+        let Some((share, prices)) = self.share_with_prices(id) else { return };
         let used = collect_map(prices.counters(codes.iter()).filter_map(|counter| {
             let used = share.used(prices, &counter);
             (used != amount_of(&share.reported, &counter)).then_some((counter, used))
@@ -280,9 +276,7 @@ impl Sale {
 
     /// Reports the latest orders that account for an excess.
     fn report_excess(&mut self, id: ShareId, event: SaleId, counter: &Counter, excess: i64) {
-        let Some((share, prices)) = self.share(id).zip(self.orders.prices()) else {
-            return;
-        };
+        let Some((share, prices)) = self.share_with_prices(id) else { return };
         let target = &share.current.terms.target;
         let paid = prices.order_prices().filter(|(order, _)| self.is_paid(*order));
         let mut uses = Vec::from_iter(paid.filter_map(|(order, price)| {
@@ -291,12 +285,12 @@ impl Sale {
             Some((price.at_ms, order, amount))
         }));
         uses.sort_unstable();
-        let (mut orders, mut rest) = (Vec::new(), excess);
-        while rest > 0
+        let (mut orders, mut unexplained) = (Vec::new(), excess);
+        while unexplained > 0
             && let Some((_, order, amount)) = uses.pop()
         {
             orders.push((event, order));
-            rest = rest.saturating_sub(amount);
+            unexplained = unexplained.saturating_sub(amount);
         }
         let subject = match counter {
             Counter::Discount { .. } => "promo code budget",
@@ -319,7 +313,7 @@ impl Sale {
 
     /// Ends the shares of an organiser of which a restore has left nothing.
     pub(crate) fn abandon_shares(&mut self, peer: SaleId) {
-        for id in self.share_ids().into_iter().filter(|id| id.0 == peer) {
+        for id in self.share_ids().into_iter().filter(|(organiser, _)| *organiser == peer) {
             self.end_share(id);
             self.report_discrepancy("shared promo code", Vec::new(), Finding::Kept { peer });
         }

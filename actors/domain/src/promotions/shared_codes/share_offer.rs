@@ -1,12 +1,13 @@
-//! `ShareOffer`: creates an offer, or changes its scope and limits. What has been used stays counted.
+//! `ShareOffer`: creates a promo code offer that several events share, or changes its scope and limits. Past uses stay
+//! counted.
 
 use onsale_core::price::{AMOUNT_MAX, ID_MAX};
 use onsale_core::promo_codes::shared::Terms;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{CommandResult, success};
-use crate::promotions::shared_codes::VersionedTerms;
-use crate::promotions::shared_codes::offers::Offer;
+use super::VersionedTerms;
+use super::offers::Offer;
+use crate::command::service::{CommandResult, check_len, success};
 use crate::protocol::Serial;
 use crate::sale::Sale;
 
@@ -24,8 +25,8 @@ impl Sale {
         {
             return Err(Rejection::RulesInvalid);
         }
-        if old.is_none() && offers.all.len() >= OFFERS_MAX {
-            return Err(Rejection::TooMuchToKeep { max: OFFERS_MAX as u32 });
+        if old.is_none() {
+            check_len(offers.all.len().saturating_add(1), OFFERS_MAX)?;
         }
         self.check_protocol_capacity()?;
         let current = VersionedTerms {

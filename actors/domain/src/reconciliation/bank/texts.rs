@@ -23,7 +23,6 @@ impl Sale {
         }
     }
 
-    /// Returns a batch of an organiser's envelopes to erase.
     pub fn expired_booking_texts(&self, now_ms: u64) -> Vec<u32> {
         let is_expired = |number: &u32| {
             self.organiser().is_some()

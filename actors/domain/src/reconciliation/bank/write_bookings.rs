@@ -8,10 +8,10 @@ use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money, OutsideKind,
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
+use super::{Booking, CHANGED, Share, Texts};
 use crate::command::Message;
 use crate::command::service::{CommandResult, check_len, success};
 use crate::payments::slow::transfer::Transfer;
-use crate::reconciliation::bank::{Booking, CHANGED, Share, Texts};
 use crate::returns::ManualRefund;
 use crate::sale::Sale;
 
@@ -19,8 +19,7 @@ const BOOKINGS_MAX: usize = 1_000;
 
 impl Sale {
     pub(crate) fn write_bookings(&mut self, version: u64, bookings: &[Arc<Booking>], texts: &Texts) -> CommandResult {
-        let organiser = self.organiser();
-        let book = &organiser.ok_or(Rejection::PhaseForbids { phase: self.phase })?.bank;
+        let book = &self.organiser().ok_or(Rejection::PhaseForbids { phase: self.phase })?.bank;
         check_len(bookings.len().max(texts.len()), BOOKINGS_MAX)?;
         if book.version() != version {
             let is_retry = bookings.iter().all(|it| book.get(it.number) == Some(it));

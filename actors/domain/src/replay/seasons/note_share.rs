@@ -8,9 +8,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> CommandResult {
-        self.change_share(order, |share| {
-            share.reported = share.reported.min(left).max(share.left);
-        });
+        self.change_share(order, |share| share.reported = share.reported.min(left).max(share.left));
         success()
     }
 }

@@ -2,8 +2,7 @@
 //!
 //! Success pins (locks) this event's hold or order until `SettleSeason`. A pin for a finished round is rejected.
 //!
-//! A season ticket's `standing` says whether it is unsold, sold or cancelled. A *round* is one attempt to buy or cancel
-//! it, and rounds after `PURCHASE_ROUND` are cancellations.
+//! A *round* is one attempt to buy or, after `PURCHASE_ROUND`, to cancel.
 
 use onsale_core::change::Change;
 use onsale_core::ids::{OrderId, SaleId};

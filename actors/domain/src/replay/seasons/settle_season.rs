@@ -1,13 +1,9 @@
 //! `SettleSeason`: the commit or abort step of a season ticket's two-phase commit, in an event other than the first.
 //!
-//! An aborted round is recorded even if nothing is pinned. Its `PinSeason` may still be in flight, and nothing would
-//! ever release that pin.
+//! A *round* is one attempt to buy or cancel, which `PinSeason` prepares. An aborted round is recorded even if nothing
+//! is pinned: its `PinSeason` may still be in flight, and nothing would ever release that pin.
 //!
 //! A cancellation needs no pin if the season ticket's payment is gone: see `packages::seasons::money`.
-//!
-//! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
-//! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
-//! is unsold, sold or cancelled.
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;

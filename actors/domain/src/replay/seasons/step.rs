@@ -3,9 +3,7 @@
 //!
 //! A step depends only on replicated state, so a new leader continues where the last one stopped.
 //!
-//! A season ticket has one order (*part*) in each of its events. The first event coordinates its purchase or
-//! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
-//! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
+//! The first event coordinates each *round*, an attempt to buy or cancel, which *pins* (locks) every event's part.
 
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::Money;
@@ -25,8 +23,7 @@ pub struct SeasonStep {
     pub order: OrderId,
     /// The event whose leader runs the step, and which records its result.
     pub home: SaleId,
-    /// The command to send to each event.
-    pub asks: Vec<(SaleId, Service)>,
+    pub commands: Vec<(SaleId, Service)>,
     goal: Goal,
 }
 
@@ -39,13 +36,11 @@ enum Goal {
 }
 
 impl SeasonStep {
-    /// Returns the command for `home`, given the replies in the order of `asks`. Returns `None` if the step must be
-    /// retried.
+    /// Returns the command for `home`, given the replies in the order of `commands`, or `None` to retry the step.
     pub fn conclude(&self, replies: &[StepReply], now_ms: u64) -> Option<Service> {
         let by_event = || {
-            let missing = core::iter::repeat(StepReply::Nothing);
-            let replies = replies.iter().copied().chain(missing);
-            self.asks.iter().map(|(event, _)| *event).zip(replies)
+            let replies = replies.iter().copied().chain(core::iter::repeat(StepReply::Nothing));
+            self.commands.iter().map(|(event, _)| *event).zip(replies)
         };
         let (round, due_ms) = match &self.goal {
             Goal::Decide { round, due_ms } => (*round, *due_ms),
@@ -55,20 +50,16 @@ impl SeasonStep {
             }
         };
         let refused = by_event().find_map(|(event, reply)| match reply {
-            StepReply::Refused(reason) => Some((event, reason)),
-            StepReply::Gone => Some((event, Rejection::EventCancelled)),
+            StepReply::Refused(why) => Some(Refusal { event, why }),
+            StepReply::Gone => Some(Refusal { event, why: Rejection::EventCancelled }),
             StepReply::Done | StepReply::Nothing => None,
         });
         let silent = by_event().find(|(_, reply)| *reply == StepReply::Nothing);
         if refused.is_none() && silent.is_some() && now_ms < due_ms {
             return None;
         }
-        let refusal = refused.or(silent.map(|(event, _)| (event, Rejection::SeasonTimedOut)));
-        Some(Service::DecideSeason {
-            order: self.order,
-            round,
-            refusal: refusal.map(|(event, reason)| Refusal { event, why: reason }),
-        })
+        let refusal = refused.or(silent.map(|(event, _)| Refusal { event, why: Rejection::SeasonTimedOut }));
+        Some(Service::DecideSeason { order: self.order, round, refusal })
     }
 }
 
@@ -77,13 +68,12 @@ impl Sale {
     pub fn next_season_step(&self, order: OrderId) -> Option<SeasonStep> {
         let season = self.season(order).filter(|season| season.has_step())?;
         let (coordinator, round) = (season.terms.first, season.round);
-        // This event's share has fallen to `left`. Ask the coordinator, which holds the payment, to refund the
-        // difference.
+        // This event's share has fallen to `left`. The coordinator holds the payment, and refunds the difference.
         if let Some(Share { event, left, .. }) = season.unreported() {
             return Some(SeasonStep {
                 order,
                 home: event,
-                asks: vec![(coordinator, Service::RefundShare { order, event, left })],
+                commands: vec![(coordinator, Service::RefundShare { order, event, left })],
                 goal: Goal::Record(Service::NoteShare { order, left }),
             });
         }
@@ -100,14 +90,14 @@ impl Sale {
                 return Some(SeasonStep {
                     order,
                     home: coordinator,
-                    asks: requests.collect(),
+                    commands: requests.collect(),
                     goal: Goal::Record(note),
                 });
             }
             Stage::Pinned { since_ms, .. } => Goal::Decide { round, due_ms: since_ms.saturating_add(DECIDE_WITHIN_MS) },
         };
         let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
-        Some(SeasonStep { order, home: coordinator, asks: season.others.iter().map(request).collect(), goal })
+        Some(SeasonStep { order, home: coordinator, commands: season.others.iter().map(request).collect(), goal })
     }
 
     /// Returns the command for another event in the current phase of the round.
@@ -119,6 +109,7 @@ impl Sale {
         // Only a purchase sends the seats and the event's share of the payment.
         let is_purchase = round == PURCHASE_ROUND;
         let held = self.hold(terms.hold).filter(|_| is_purchase);
+        // `kept` has each event's unrefunded share.
         let share = season.kept.iter().find(|(it, _)| *it == event);
         let paid = share.zip(self.payment(order)).filter(|_| is_purchase);
         Service::PinSeason {
@@ -126,10 +117,7 @@ impl Sale {
             round,
             terms,
             seats: held.map_or_else(Vec::new, |hold| hold.seats.as_slice().to_vec()),
-            paid: paid.map(|(&(_, amount), payment)| {
-                let money = payment.money;
-                (event, Money { amount, ..money })
-            }),
+            paid: paid.map(|(&(_, amount), payment)| (event, Money { amount, ..payment.money })),
         }
     }
 }

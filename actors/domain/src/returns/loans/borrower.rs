@@ -1,4 +1,5 @@
-//! The borrower's side: it reports refunds to the lender, and applies what has happened to the source.
+//! The *borrower's* side of a purchase that was paid in another event, the *lender* (see `orders::purchase`). It
+//! records its *share* of the payment, and applies the lender's *claims* about disputes and refunds.
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
@@ -13,8 +14,7 @@ use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
 impl Sale {
     /// Returns whether the payer of a basket has refunded this part's share, which ends its tickets.
     pub(crate) fn is_recalled(&self, own: Link, payer: Link) -> bool {
-        let order = share_id(payer, own, 0);
-        self.has_share_status(FundSource::Share { id: order }, SourceStatus::Refunded)
+        self.has_share_status(FundSource::Share { id: share_id(payer, own, 0) }, SourceStatus::Refunded)
     }
 
     /// Ends the tickets that an order's first `count` shares pay for, also after exchanges. The lender cannot if it has
@@ -32,7 +32,7 @@ impl Sale {
 
     /// Accepts the money that a lender has passed to an order, and drafts it. Returns it as funds.
     pub(crate) fn borrow(&mut self, own: Link, lender: Link, credits: &[(SourceKind, i64)]) -> Vec<Fund> {
-        let (order, mut funds) = (own.1, Vec::new());
+        let ((_, order), mut funds) = (own, Vec::new());
         for (index, &(kind, amount)) in (0..).zip(credits) {
             let source = if kind == SourceKind::Seller {
                 FundSource::Partner
@@ -55,7 +55,7 @@ impl Sale {
         }
         let purchase = self.purchase_mut(order);
         (purchase.id, purchase.parent) = (Some(lender), Some(lender));
-        purchase.has_borrowed_transfer = credits.iter().any(|it| it.0 == SourceKind::BankTransfer);
+        purchase.has_borrowed_transfer = credits.iter().any(|(kind, _)| *kind == SourceKind::BankTransfer);
         purchase.credit = Fund::total(&funds);
         funds
     }

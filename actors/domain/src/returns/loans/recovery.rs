@@ -1,4 +1,5 @@
-//! Keeps loans and shares consistent through a loss of data, a reinstatement and a reset, and checks them.
+//! Keeps the money that events owe each other for a purchase (`orders::purchase`) consistent through a loss of data, a
+//! reinstatement and a reset.
 
 use std::sync::Arc;
 
@@ -13,7 +14,6 @@ use crate::sale::after_sale::FundSource;
 use crate::sale::extensions::Extensions;
 
 impl Sale {
-    /// Sends all claims and the balances of all shares again.
     pub(crate) fn restate_purchases(&mut self) {
         let purchases = Arc::clone(&self.extensions.purchases);
         for loan in purchases.loans() {
@@ -39,7 +39,7 @@ impl Sale {
     pub(crate) fn reset_purchases(&mut self) {
         self.extensions.shares.forget_moved();
         let purchases = core::mem::take(&mut self.extensions.purchases);
-        // A payment outlives the reset, and its record tells it from that of a season ticket.
+        // A payment outlives the reset, and its record distinguishes it from that of a season ticket.
         for order in purchases.orders.keys() {
             if self.payment(*order).is_some() {
                 self.purchase_mut(*order);
@@ -73,8 +73,8 @@ impl Sale {
                     None => purchase.loans.push(*current),
                 }
             }
-            for child in self.purchase(*order).iter().flat_map(|it| &it.children) {
-                if purchase.children.iter().all(|it| it.0 != child.0) {
+            for child @ (link, _) in self.purchase(*order).iter().flat_map(|it| &it.children) {
+                if purchase.children.iter().all(|(known, _)| known != link) {
                     purchase.children.push(*child);
                 }
             }

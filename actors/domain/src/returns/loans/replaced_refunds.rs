@@ -1,4 +1,6 @@
-//! Takes the refunds that a chargeback replaces off the refunded totals of the orders that they were for.
+//! When a dispute is lost, the chargeback *replaces* the refunds that were not paid yet. This lowers the refunded
+//! totals of their orders, also in other events (`orders::purchase`). A `Span` is a range of a source's cumulative
+//! refunds.
 //!
 //! Only the payment's event knows which refunds were still unpaid. A borrower cannot tell, because its refund may have
 //! crossed the message about the dispute. Each lender states which of a share's refunds are replaced, and the borrower
@@ -16,7 +18,7 @@ use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
 
 impl Sale {
-    /// Records whom the money is for that is about to go back to a source.
+    /// Records the payees of money that is about to be refunded to a source.
     pub(crate) fn note_payees(&mut self, source: FundSource, payees: &[(Payee, i64)]) {
         if !self.has(Feature::RefundPayees) {
             return;
@@ -57,7 +59,7 @@ impl Sale {
     ) -> Option<i64> {
         let (source, charge) = (FundSource::Payment { order }, self.payment(order)?.charges.get(index)?);
         let season_refunds = self.season_refunds(order);
-        if !self.knows_payees(source, charge.repayments(), sum(season_refunds.iter().map(|it| it.1))) {
+        if !self.knows_payees(source, charge.repayments(), sum(season_refunds.iter().map(|(_, amount)| *amount))) {
             return None;
         }
         let mut claimed = claimed_here;
@@ -76,15 +78,15 @@ impl Sale {
     pub(crate) fn replace_share_refunds(&mut self, id: ShareId, share: Share, refunded: i64, spans: &[Span]) {
         let (source, repaid) = (FundSource::Share { id }, share.amount.saturating_sub(share.left));
         let recorded = self.purchase(share.order).into_iter().flat_map(|it| &it.repayments);
-        let recorded = Vec::from_iter(recorded.filter(|it| it.0 == id).map(|it| it.1));
+        let recorded = Vec::from_iter(recorded.filter(|(share_id, _)| *share_id == id).map(|(_, it)| *it));
         let holders = self.share_holders(source);
         if !self.knows_payees(source, &recorded, 0) {
             return self.guess_share_refunds(source, &holders, repaid.saturating_sub(refunded));
         }
-        let unheard = Span { from: refunded.saturating_add(Span::total(spans)), amount: repaid };
+        let unreported = Span { from: refunded.saturating_add(Span::total(spans)), amount: repaid };
         // After a loss of data, the lender may know more refunds than this event does.
         let spans =
-            Vec::from_iter(spans.iter().chain([&unheard]).map(|it| Span::between(it.from, it.until().min(repaid))));
+            Vec::from_iter(spans.iter().chain([&unreported]).map(|it| Span::between(it.from, it.until().min(repaid))));
         let replaced = Repayment::within(&recorded, &spans);
         self.replace_refunds(source, &replaced);
         let mut rest = Span::total(&spans).saturating_sub(Repayment::total(&replaced, |_| true));
@@ -119,7 +121,7 @@ impl Sale {
 
     /// Takes up to `max` off an order's refunded total, and returns that amount.
     pub(crate) fn lower_refunded_total(&mut self, order: OrderId, max: i64) -> i64 {
-        let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
+        let returned = self.refunded_total(order);
         let part = max.min(returned).max(0);
         if part > 0 {
             self.checks_passed = true;
@@ -136,8 +138,7 @@ impl Sale {
     pub(crate) fn guess_borrowers_refunds(&mut self, source: FundSource, orders: &[OrderId], unpaid: i64) -> i64 {
         let loans = self.loans_from(source);
         let mut replaced = sum(loans.iter().map(|(_, loan)| loan.on_hold));
-        let records = orders.iter().filter_map(|order| self.after_sale_record(*order));
-        let borrowers_least = unpaid.saturating_sub(sum(records.map(|record| record.returned)));
+        let borrowers_least = unpaid.saturating_sub(sum(orders.iter().map(|order| self.refunded_total(*order))));
         for (order, mut loan) in loans {
             let earlier = loan.repaid_before_dispute();
             let part = borrowers_least.saturating_sub(replaced).clamp(0, earlier);

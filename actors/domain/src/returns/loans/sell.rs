@@ -17,7 +17,7 @@ use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
 
-/// The part of a basket's payment that pays for the order in another event.
+/// The part of a multi-event basket's payment that pays for one order.
 pub(crate) struct BasketShare {
     pub payer: Link,
     pub kind: SourceKind,
@@ -66,12 +66,11 @@ impl Sale {
     pub(crate) fn sell_parked(
         &mut self,
         held: CheckedHold,
-        own: Link,
+        own @ (_, order): Link,
         reference: &PaymentReference,
         others: &[(Link, i64)],
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
-        let order = own.1;
         let Ok(new) = self.orders.check_unplaced(order) else {
             return SeatRuns::default();
         };
@@ -85,7 +84,6 @@ impl Sale {
         let seats = self.place_order(held, order, new, reference, changes);
         let fund = self.unpark(order, self.lent(source));
         self.post_basket_part(order, Vec::from_iter(fund), hold, by_card);
-        self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
     }
@@ -94,36 +92,35 @@ impl Sale {
     pub(crate) fn sell_for_share(
         &mut self,
         held: CheckedHold,
-        own: Link,
+        own @ (_, order): Link,
         new: NewOrder,
         reference: &PaymentReference,
         BasketShare { payer, kind, amount }: BasketShare,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
-        let order = own.1;
         let hold = held.hold().id;
         let by_card = self.gift_card_part(hold, order);
         let seats = self.place_order(held, order, new, reference, changes);
         let credit = (amount > 0).then_some((kind, amount));
         let funds = self.borrow(own, payer, credit.as_slice());
         self.post_basket_part(order, funds, hold, by_card);
-        self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
     }
 
     /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
     fn gift_card_part(&self, hold: HoldId, order: OrderId) -> i64 {
-        self.reserved_gift_card(hold, order).map_or(0, |it| it.1)
+        self.reserved_gift_card(hold, order).map_or(0, |(_, amount)| amount)
     }
 
-    /// The card comes first, so that refunds go to the payment before it.
+    /// The gift card is listed first, because refunds draw on the last fund first.
     fn post_basket_part(&mut self, order: OrderId, paid: Vec<Fund>, hold: HoldId, reserved: i64) {
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let credit = price.saturating_sub(Fund::total(&paid)).min(reserved);
         let mut funds = Vec::from_iter(self.spend_gift_card(hold, order, credit));
         funds.extend(paid);
         self.post_funded(order, funds, 0, Cause::Sale);
+        self.apply_checkout(order);
     }
 
     /// Posts a new order whose funds are drafted. `goodwill` is the part of its price that the buyer need not pay.

@@ -1,7 +1,7 @@
 //! Suspends the tickets whose bank transfer or gift card has lost its money, until that is back or staff decide.
 //!
 //! A suspended order counts as disputed. Unlike a dispute at a provider, a suspension posts nothing, and can begin and
-//! end any number of times. The organiser's books have the facts, and shares pass the result on to other events.
+//! end any number of times. The organiser reports the cause, and this event passes it on to its borrowers.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, SaleId};
@@ -23,14 +23,14 @@ fn reverses_payment(payment: &Payment, debits: &[Money]) -> bool {
     };
     let currency = payment.money.currency;
     let charges = payment.charges.iter().filter(|it| it.money.currency == currency && it.elsewhere.is_none());
-    let spare = sum(charges.map(|it| it.owed().saturating_add(it.unmatched())));
+    let surplus = sum(charges.map(|it| it.owed().saturating_add(it.unmatched())));
     let (held, mut debits) = (transfer.held_in(currency), debits.iter().filter(|it| it.currency == currency));
-    sum(debits.clone().map(|it| it.amount)).min(held) > spare
+    sum(debits.clone().map(|it| it.amount)).min(held) > surplus
         && debits.any(|debit| debit.amount >= held || transfer.entries.iter().any(|(_, credit)| credit == debit))
 }
 
 impl Sale {
-    /// Takes note of all the undecided debits that an organiser's book has for an order.
+    /// Records the debits on the organiser's bank statement that concern an order and are undecided.
     pub(crate) fn receive_open_debits(&mut self, organiser: SaleId, order: OrderId, debits: Vec<Money>) {
         let source = FundSource::Payment { order };
         let was_reversal = self.is_suspended(order, source);
@@ -102,7 +102,7 @@ impl Sale {
         }
     }
 
-    /// The resolver ends those that no longer hold.
+    /// The resolver later ends the suspensions that no longer apply.
     pub(crate) fn reinstate_suspensions(&mut self, recorded: &Purchases, is_reinstated: impl Fn(OrderId) -> bool) {
         for (&order, open) in recorded.suspensions.transfers.iter().filter(|(it, _)| is_reinstated(**it)) {
             self.purchases_mut().suspensions.transfers.insert(order, open.clone());

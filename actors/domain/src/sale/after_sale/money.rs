@@ -12,15 +12,13 @@ use onsale_core::stored;
 use super::Fund;
 use crate::money::ledger::PostedShares;
 
-/// Exists from log level (log format version) 3 on. Amounts are in minor units. *Leased* tickets are those that a box
-/// office took to sell offline.
+/// Exists from log level 3 on. Amounts are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderMoney {
     /// The ledger shares that are posted for the order's funds.
     pub posted: PostedShares,
     /// The money that was not refunded when its tickets were returned, such as a cancellation fee.
     pub kept: Vec<Fund>,
-    /// The ledger shares that are posted for `kept`.
     pub posted_for_kept: PostedShares,
     /// How `kept` was divided among tax rates, in millionths, when it last grew.
     pub kept_by_rate: Vec<(u32, i64)>,
@@ -100,7 +98,6 @@ stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner
 stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
 
 impl Reversal {
-    /// Returns the refund.
     pub fn amount(&self) -> i64 {
         sum([self.to_provider, self.to_voucher, self.by_partner])
     }

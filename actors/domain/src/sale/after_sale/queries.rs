@@ -68,7 +68,7 @@ impl Sale {
 
     /// Returns how many times the sale was reset in test mode.
     pub fn reset_count(&self) -> u32 {
-        self.orders.feed().epoch()
+        self.orders.feed().epoch
     }
 
     pub fn voucher(&self, key: u128) -> Option<i64> {
@@ -135,7 +135,6 @@ impl Sale {
         affected.saturating_sub(self.after_sale_header().swept)
     }
 
-    /// Returns whether unsent reminders are due at `now_ms`.
     pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
         // `reminded` counts the reminders that have been processed.
         (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
@@ -143,7 +142,6 @@ impl Sale {
             && !self.is_event_cancelled()
     }
 
-    /// Returns whether `SweepOrders` should be proposed now.
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
         // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)

@@ -30,7 +30,7 @@ pub struct AfterSaleRecord {
     pub returned: i64,
     /// The resale profit. It cannot be sent as a refund, so the operator pays it out.
     pub profit: i64,
-    /// The timestamp and amount of each refund that the partner must pay from money that it collected.
+    /// The time and amount of each sum that the partner collected (positive) or must refund (negative).
     pub at_partner: Vec<(u64, i64)>,
     /// When the buyer chose the tickets, if this order inherited that time in an exchange. See `Sale::chosen_at_ms`.
     pub chosen_at_ms: Option<u64>,
@@ -142,12 +142,10 @@ impl AfterSaleRecord {
         both.map_or(0, |(lineage, money)| lineage.withheld.min(Fund::total(&money.kept)))
     }
 
-    /// Returns the tax within `withheld`.
     pub(crate) fn withheld_tax(&self) -> i64 {
         self.money.as_ref().map_or(0, |money| {
             let posted = money.posted_for_kept.portion(self.withheld());
-            let is_tax = |credit: &(Account, i64)| matches!(credit.0, Account::Tax { .. });
-            sum(posted.credits().filter(is_tax).map(|(_, tax)| tax))
+            sum(posted.credits().filter(|(account, _)| matches!(account, Account::Tax { .. })).map(|(_, tax)| tax))
         })
     }
 

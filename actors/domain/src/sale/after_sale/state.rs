@@ -11,7 +11,7 @@ use super::{AfterSale, AfterSaleHeader, AfterSaleRecord};
 use crate::event::schedule::Timetable;
 use crate::money::VoucherLabel;
 use crate::money::ledger::{Custodian, Ledger, Posting};
-use crate::orders::outbox::{FlaggedOrder, OutboxEntry};
+use crate::orders::outbox::{FlaggedOrder, OutboxEntry, OutboxTopic};
 use crate::orders::ticket_records::TicketRecords;
 use crate::orders::{Group, TicketRecord};
 
@@ -99,7 +99,7 @@ impl AfterSale {
                 .map(|(index, entry)| (entry.subject, index))
                 .collect(),
             last_legacy_invoice_ms: (state.outbox.iter())
-                .filter(|it| matches!(it.topic, crate::orders::outbox::OutboxTopic::Invoiced { .. }))
+                .filter(|it| matches!(it.topic, OutboxTopic::Invoiced { .. }))
                 .filter_map(|it| (!it.has_stable_id).then_some(it.at_ms))
                 .max(),
             to_invoice: Default::default(),
@@ -123,7 +123,7 @@ impl AfterSale {
 }
 
 impl AfterSaleImage {
-    pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &AfterSaleRecord)> {
+    pub(crate) fn records(&self) -> impl Iterator<Item = (OrderId, &AfterSaleRecord)> {
         self.records.iter().flatten().map(|(order, record)| (OrderId(*order), record))
     }
 

@@ -22,8 +22,8 @@ impl Sale {
                 claim(invariant, false, detail);
             }
         }
-        // Shares are the parts of a price that go to the organiser, partners, tax and the platform. Returns under
-        // version 2 of the rules did not record theirs, so the ledger cannot be reconciled if there are any.
+        // Shares are the parts of a price that go to the organiser, partners, tax and the platform. Returns at
+        // log level 2 did not record theirs, so the ledger cannot be reconciled if there are any.
         if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
             let difference = self.share_mismatch();
             claim(
@@ -67,7 +67,8 @@ impl Sale {
             .then_some("unpaid refunds are listed")
     }
 
-    /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost disputes.
+    /// Returns the difference between orders and postings. The organiser is left out, because it also bears lost
+    /// disputes.
     fn share_mismatch(&self) -> PostedShares {
         // Credits are negative in postings and positive in orders, so the two cancel out. Imported shares were never
         // posted, and the money that a partner collected is not a share.

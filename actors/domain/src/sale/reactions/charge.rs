@@ -15,11 +15,10 @@ use crate::money::ledger::{Account, Cause};
 use crate::orders::season_part::Season;
 use crate::sale::Sale;
 
-/// The purchase that a charge pays for.
 enum Purchase {
     Hold(CheckedHold),
-    /// The difference of an exchange between dates.
-    Difference,
+    /// The price difference of an exchange between events.
+    ExchangeDifference,
     Deal(Box<CheckedDeal>),
     Basket(std::sync::Arc<crate::orders::basket_part::Basket>, CheckedHold),
     Season(CheckedHold, Box<Season>),
@@ -38,14 +37,14 @@ impl Sale {
         if self.has(Feature::LeavingTestMode) && name.provider.is(Payment::TEST_PROVIDER) && !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
-        let verdict = self.orders.classify_charge(order, name, money)?;
+        let charge_match = self.orders.classify_charge(order, name, money)?;
         let payment = self.payment(order).cloned();
         // Find the purchase that the charge pays for. `Err` says what happens to the money instead.
-        let purchase = match (verdict, &payment) {
+        let purchase = match (charge_match, &payment) {
             (ChargeMatch::Duplicate, _) => {
                 self.checks_passed = true;
                 self.orders.close_payment_unless_open(is_open, order, name.provider);
-                return Ok(self.done(0, SeatRuns::default()));
+                return Ok(self.done_without_seats());
             }
             (ChargeMatch::Pays, Some(payment)) => match payment.deal.as_deref() {
                 None => {
@@ -62,7 +61,7 @@ impl Sale {
                     let wrap = |(basket, held)| Purchase::Basket(basket, held);
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)
                 }
-                Some(_) if self.awaits_difference(order) => Ok(Purchase::Difference),
+                Some(_) if self.awaits_difference(order) => Ok(Purchase::ExchangeDifference),
                 Some(Deal::DateExchange) => Err(ChargeDisposition::Owed),
                 Some(Deal::AcrossEvents { parts }) => {
                     let checked = self.check_paid_season(payment, parts, &name.reference);
@@ -83,7 +82,7 @@ impl Sale {
             {
                 Err(ChargeDisposition::Owed)
             }
-            // `ReopenTransfer` has not got the other events or the voucher back.
+            // `ReopenTransfer` does not recover a deal's other events or its voucher.
             (ChargeMatch::Late(_), Some(payment)) if payment.deal.is_some() => Err(ChargeDisposition::Owed),
             (ChargeMatch::Late(expired), Some(payment)) => {
                 self.await_shared(payment.hold, &expired.price)?;
@@ -100,7 +99,7 @@ impl Sale {
         let disposition = purchase.as_ref().map_or_else(|it| *it, |_| ChargeDisposition::Pays);
         self.digest = mix(self.digest, disposition as u64);
         let now = self.now_ms;
-        let new =
+        let new_order =
             self.update_payment_and_draft(order, |orders| orders.record_charge(order, name, money, disposition, now));
         self.orders.close_payment_unless_open(is_open, order, name.provider);
         if let Some(payment) = payment.filter(|_| disposition == ChargeDisposition::Pays) {
@@ -108,16 +107,16 @@ impl Sale {
         }
         let seats = match purchase {
             Ok(Purchase::Hold(held)) => {
-                let done = self.sell(held, order, new, &name.reference, changes);
+                let done = self.sell(held, order, new_order, &name.reference, changes);
                 self.apply_checkout(order);
                 done.seats
             }
-            Ok(Purchase::Difference) => {
+            Ok(Purchase::ExchangeDifference) => {
                 self.park_payment(order, money.amount);
                 self.send_exchange_request(order);
                 SeatRuns::default()
             }
-            Ok(Purchase::Deal(checked)) => self.execute_deal(*checked, order, new, &name.reference, changes),
+            Ok(Purchase::Deal(checked)) => self.execute_deal(*checked, order, new_order, &name.reference, changes),
             Ok(Purchase::Basket(basket, held)) => {
                 self.park_payment(order, money.amount);
                 self.begin_basket(basket, held, Some(name.clone()), changes);

@@ -1,8 +1,9 @@
-//! Gives each hold of a reference its own ID, so that a call for an ended hold never acts on a later one.
+//! Gives each hold that is placed with the same partner reference its own ID, so that a call for an ended hold never
+//! acts on a later one.
 //!
-//! The node proposes the call's key with six random bytes at the end, the *attempt*, which the request's hash omits.
+//! The hold's ID is the call's key with six random bytes at the end, the *attempt*, which the request's hash omits.
 //! A retry must learn the attempt that succeeded. The stored and packed forms of `Done` have no field for it, so it
-//! travels as a last run without seats, which `resolve` removes.
+//! is appended as a seat run with a count of 0, which `resolve` removes.
 
 use onsale_core::ids::{HoldId, IdempotencyKey};
 use onsale_core::outcome::{Done, SeatRun, SeatRuns};
@@ -15,12 +16,12 @@ const MASK: u128 = 0xffff_ffff_ffff;
 
 /// Returns the ID that a request's hash covers. One that the partner chose stays as it is.
 pub fn canonical(hold: HoldId, key: IdempotencyKey) -> HoldId {
-    if (hold.0 ^ key.0) <= MASK { HoldId(key.0) } else { hold }
+    if hold.0 & !MASK == key.0 & !MASK { HoldId(key.0) } else { hold }
 }
 
 /// Returns the ID of the hold that answered a request for `proposed`, and leaves only real seats in `done`.
 pub fn resolve(proposed: HoldId, done: &mut Done) -> HoldId {
-    let Some((last, seats)) = done.seats.as_slice().split_last().filter(|it| it.0.count == 0) else {
+    let Some((last, seats)) = done.seats.as_slice().split_last().filter(|(last, _)| last.count == 0) else {
         return proposed;
     };
     let attempt = (u128::from(last.section) << 32) | u128::from(last.first);

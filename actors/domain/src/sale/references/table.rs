@@ -1,4 +1,5 @@
-//! Stores the calls with references by subject. Only the entries are encoded, and the indexes are derived from them.
+//! Stores the successful calls that partners made with their own references, by `Subject`: the hold or order concerned.
+//! Only the entries are encoded, and the indexes are derived from them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +21,7 @@ const UNPLACED_MIN: usize = 1_024;
 pub struct References {
     entries: BTreeMap<Subject, Arc<Entry>>,
     keys: BTreeMap<(PartnerId, u128), Subject>,
-    /// The subjects other than placed orders, by `Entry::turn`.
+    /// The subjects other than placed orders, by `Entry::sweep_rank`.
     unplaced: BTreeSet<(u64, Subject)>,
     /// The placed orders, by the fingerprints of their references.
     orders: ChunkedSet<(u32, OrderId)>,
@@ -40,7 +41,7 @@ pub(super) struct Entry {
     hold_reference: String,
     pub calls: Vec<Call>,
     /// The position in the queue for `sweep`, or `None` for a placed order, which stays.
-    turn: Option<u64>,
+    sweep_rank: Option<u64>,
 }
 
 /// A call that succeeded.
@@ -55,7 +56,7 @@ pub(super) struct Call {
 }
 
 stored!(Subject: id partner is_order);
-stored!(Entry: reference hold_reference calls turn);
+stored!(Entry: reference hold_reference calls sweep_rank);
 stored!(Call: key hash attempt revision deadline_ms seats);
 
 impl References {
@@ -83,7 +84,7 @@ impl References {
 
     /// Adds a call to a subject. It replaces any earlier call with the same key.
     pub(super) fn record(&mut self, subject: Subject, call: Option<Call>, reference: Option<&str>, is_placed: bool) {
-        let turn = (!is_placed).then(|| self.next_turn());
+        let sweep_rank = (!is_placed).then(|| self.next_sweep_rank());
         let mut entry = self.detach(subject);
         if let Some(call) = call {
             self.add_call(subject, &mut entry, call);
@@ -91,7 +92,7 @@ impl References {
         if let Some(reference) = reference {
             entry.reference = reference.into();
         }
-        self.attach(subject, Entry { turn, ..entry });
+        self.attach(subject, Entry { sweep_rank, ..entry });
     }
 
     /// Passes a hold's calls on to the order that it has become.
@@ -100,11 +101,11 @@ impl References {
         for call in held.calls {
             self.add_call(order, &mut entry, call);
         }
-        (entry.hold_reference, entry.turn) = (held.reference, None);
+        (entry.hold_reference, entry.sweep_rank) = (held.reference, None);
         self.attach(order, entry);
     }
 
-    /// Merges what another history knows about a placed order.
+    /// Merges another table's entry for a placed order.
     pub(super) fn adopt(&mut self, other: &References, order: Subject) {
         let Some(recorded) = other.entry(order) else {
             return;
@@ -113,8 +114,8 @@ impl References {
         for call in &recorded.calls {
             self.add_call(order, &mut entry, call.clone());
         }
-        let (calls, turn) = (entry.calls, None);
-        self.attach(order, Entry { calls, turn, ..recorded.clone() });
+        let (calls, sweep_rank) = (entry.calls, None);
+        self.attach(order, Entry { calls, sweep_rank, ..recorded.clone() });
     }
 
     /// Returns the holds and unplaced orders that have a reference.
@@ -126,8 +127,8 @@ impl References {
     /// Erases the text of a subject's references. Its calls stay, so a retry still gets the first answer.
     pub(super) fn erase_text(&mut self, subject: Subject) {
         if self.entries.contains_key(&subject) {
-            let Entry { calls, turn, .. } = self.detach(subject);
-            self.attach(subject, Entry { calls, turn, ..Entry::default() });
+            let Entry { calls, sweep_rank, .. } = self.detach(subject);
+            self.attach(subject, Entry { calls, sweep_rank, ..Entry::default() });
         }
     }
 
@@ -145,7 +146,10 @@ impl References {
                 && let Some(&(_, subject)) = self.unplaced.first()
             {
                 if exists(subject) {
-                    self.record(subject, None, None, false);
+                    // Move it to the back of the queue.
+                    let sweep_rank = Some(self.next_sweep_rank());
+                    let entry = self.detach(subject);
+                    self.attach(subject, Entry { sweep_rank, ..entry });
                 } else {
                     self.remove(subject);
                 }
@@ -155,7 +159,7 @@ impl References {
 
     pub(super) fn without_orders(&self) -> References {
         let mut entries = self.entries.clone();
-        entries.retain(|_, entry| entry.turn.is_some());
+        entries.retain(|_, entry| entry.sweep_rank.is_some());
         References::from_entries(entries)
     }
 
@@ -163,7 +167,7 @@ impl References {
         let calls: usize = self.entries.values().map(|it| it.calls.len()).sum();
         let is_indexed = calls == self.keys.len() && *self == References::from_entries(self.entries.clone());
         claim("each reference has one call, and is indexed", is_indexed, format!("{calls} calls"));
-        let stray = self.entries.iter().find(|(subject, entry)| entry.turn.is_none() && !is_placed(**subject));
+        let stray = self.entries.iter().find(|(subject, entry)| entry.sweep_rank.is_none() && !is_placed(**subject));
         claim("only the references of orders are kept for good", stray.is_none(), format!("{stray:?}"));
     }
 
@@ -176,8 +180,8 @@ impl References {
         table
     }
 
-    fn next_turn(&self) -> u64 {
-        self.unplaced.last().map_or(0, |(turn, _)| turn.saturating_add(1))
+    fn next_sweep_rank(&self) -> u64 {
+        self.unplaced.last().map_or(0, |(sweep_rank, _)| sweep_rank.saturating_add(1))
     }
 
     /// `entry` is the subject's, and is detached.
@@ -193,16 +197,16 @@ impl References {
     /// Takes an entry out of everything but `keys`. An unknown subject has an empty one.
     fn detach(&mut self, subject: Subject) -> Entry {
         let entry = self.entries.remove(&subject).map(Arc::unwrap_or_clone).unwrap_or_default();
-        match entry.turn {
-            Some(turn) => _ = self.unplaced.remove(&(turn, subject)),
+        match entry.sweep_rank {
+            Some(sweep_rank) => _ = self.unplaced.remove(&(sweep_rank, subject)),
             None => entry.rows(subject).for_each(|it| self.orders.remove(&it)),
         }
         entry
     }
 
     fn attach(&mut self, subject: Subject, entry: Entry) {
-        match entry.turn {
-            Some(turn) => _ = self.unplaced.insert((turn, subject)),
+        match entry.sweep_rank {
+            Some(sweep_rank) => _ = self.unplaced.insert((sweep_rank, subject)),
             None => entry.rows(subject).for_each(|it| self.orders.insert(it)),
         }
         self.entries.insert(subject, Arc::new(entry));

@@ -14,7 +14,7 @@ use onsale_core::hold::Hold;
 use onsale_core::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::orders::FeedState;
-use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::outcome::{Done, SeatRun};
 use onsale_core::rules::{ChannelRules, SaleRules};
 use onsale_core::seating::{EndedHold, Ending, Purpose, SectionPlanes};
 use onsale_core::stored::{Stored as _, is_default};
@@ -54,7 +54,6 @@ impl WordHasher {
 }
 
 impl SaleState {
-    /// Hashes the complete state.
     pub fn hash(&self) -> u64 {
         let base = self.hash_without_extensions();
         if is_default(&self.extensions) {
@@ -96,7 +95,7 @@ impl SaleState {
         hash_all(&self.purposes, &mut words, |purpose, words| {
             let Purpose { name, seats } = purpose;
             hash_text(name, words);
-            hash_all(seats, words, |run, words| words.add(run.word()));
+            hash_runs(seats, words);
         });
         hash_text(&self.note, &mut words);
         if self.rules.shared_buyers {
@@ -267,8 +266,8 @@ fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
     }
 }
 
-fn hash_runs(seats: &SeatRuns, words: &mut WordHasher) {
-    hash_all(seats.as_slice(), words, |run, words| words.add(run.word()));
+fn hash_runs(runs: &[SeatRun], words: &mut WordHasher) {
+    hash_all(runs, words, |run, words| words.add(run.word()));
 }
 
 fn hash_hold(hold: &Hold, words: &mut WordHasher) {
@@ -276,7 +275,7 @@ fn hash_hold(hold: &Hold, words: &mut WordHasher) {
     words.add_id(id.0);
     words.add_id(buyer.0);
     words.add_all(&[u64::from(partner.0), u64::from(channel.0), *placed_at_ms, *deadline_ms]);
-    hash_runs(seats, words);
+    hash_runs(seats.as_slice(), words);
 }
 
 fn hash_order(order: &Order, words: &mut WordHasher) {
@@ -290,7 +289,7 @@ fn hash_order(order: &Order, words: &mut WordHasher) {
     };
     words.add_all(&[u64::from(partner.0), u64::from(channel.0), *placed_at_ms, state_code]);
     hash_bytes(payment.as_bytes(), words);
-    hash_runs(seats, words);
+    hash_runs(seats.as_slice(), words);
 }
 
 fn hash_ended(EndedHold { hold, ending }: &EndedHold, words: &mut WordHasher) {
@@ -307,7 +306,7 @@ fn hash_success(success: &RememberedSuccess, words: &mut WordHasher) {
     let Done { revision, deadline_ms, seats } = done;
     words.add_id(key.0);
     words.add_all(&[u64::from(partner.0), *request_hash, *at_ms, revision.0, *deadline_ms]);
-    hash_runs(seats, words);
+    hash_runs(seats.as_slice(), words);
 }
 
 fn hash_rejection(remembered: &RememberedRejection, words: &mut WordHasher) {

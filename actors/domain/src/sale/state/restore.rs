@@ -2,6 +2,8 @@
 //!
 //! All input is validated: an inconsistent state returns an error and never panics.
 
+use core::fmt;
+
 use onsale_core::bounds::TIME_MAX_MS;
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::order::{Order, OrderState};
@@ -51,15 +53,14 @@ pub enum StateError {
     AuditLog,
     Payments,
     Feed,
-    /// The after-sale state is invalid.
     AfterSale,
     /// A season ticket is a duplicate, or does not match its hold or order.
     Seasons,
     Vault,
 }
 
-impl core::fmt::Display for StateError {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+impl fmt::Display for StateError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             StateError::Venue(error) => write!(f, "{error}"),
             StateError::Time => write!(f, "the log time is out of range"),
@@ -138,8 +139,7 @@ impl Sale {
             sale.seating.set_roles(section_roles.and_then(Result::ok).ok_or(StateError::AfterSale)?);
         }
         // Rebuild the seat states from blocks, holds and orders, and then compare them with the stored bitmaps.
-        let restored = sale.seating.restore_blocked(&planes);
-        restored.map_err(|section| StateError::Planes { section })?;
+        sale.seating.restore_blocked(&planes).map_err(|section| StateError::Planes { section })?;
 
         let is_sorted = holds.is_sorted_by(|a, b| (a.deadline_ms, a.id) < (b.deadline_ms, b.id));
         for (at, hold) in holds.into_iter().enumerate() {
@@ -213,7 +213,7 @@ impl Sale {
         }
         if !payments.is_sorted_by(|a, b| a.order < b.order)
             || !sale.orders.restore_payments(payments)
-            || !sale.payments_are_consistent()
+            || !sale.orders.payments_are_valid()
         {
             return Err(StateError::Payments);
         }

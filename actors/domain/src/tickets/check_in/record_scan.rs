@@ -4,7 +4,7 @@
 //! An online scan may be refused, and log order decides between concurrent ones. An offline scan has already happened,
 //! so it is always stored, with its own timestamp, and may be reported as a conflict.
 //!
-//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+//! `planted` is true only in mutation tests.
 
 use onsale_core::bugs::{Bug, planted};
 use onsale_core::check_in::{Reason, Scan};
@@ -36,18 +36,18 @@ impl Sale {
         if record.is_some_and(|it| it.has_undone(scan)) {
             return if scan.is_offline { success() } else { Err(Rejection::EntryRefused) };
         }
-        let before = record.map_or(&[][..], |record| &record.scans);
-        if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
+        let earlier_scans = record.map_or(&[][..], |record| &record.scans);
+        if earlier_scans.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
             return success();
         }
-        check_len(before.len().saturating_add(1), SCANS_MAX)?;
+        check_len(earlier_scans.len().saturating_add(1), SCANS_MAX)?;
         let ticket = self.valid_ticket(number, generation);
-        // The two times differ while the node's clock awaits confirmation.
-        let dated_ms = self.date_of(self.now_ms);
+        // The system clock and log time (`now_ms`) differ while the node's clock awaits confirmation.
+        let system_ms = self.date_of(self.now_ms);
         let at_ms = if scan.is_offline {
-            scan.at_ms.min(dated_ms)
-        } else if before.last().is_some_and(|it| it.at_ms > self.now_ms) {
-            dated_ms
+            scan.at_ms.min(system_ms)
+        } else if earlier_scans.last().is_some_and(|it| it.at_ms > self.now_ms) {
+            system_ms
         } else {
             self.now_ms
         };
@@ -59,18 +59,18 @@ impl Sale {
             ticket.is_ok_and(|ticket| {
                 let class = self.ticket_class(&ticket);
                 let rules = self.entry_rules(class.section.unwrap_or(0));
-                entry_rules.accepts(rules, class, before, scan, self.reserved_doors())
+                entry_rules.accepts(rules, class, earlier_scans, scan, self.reserved_doors())
             })
         };
         let mut is_allowed = accepts(&scan);
-        if !is_allowed && !scan.is_offline && at_ms < dated_ms && self.may_scan_by_system_clock(number) {
-            scan.at_ms = dated_ms;
+        if !is_allowed && !scan.is_offline && at_ms < system_ms && self.may_scan_by_system_clock(number) {
+            scan.at_ms = system_ms;
             is_allowed = accepts(&scan);
         }
         if !is_allowed && !scan.is_offline {
             return Err(Rejection::EntryRefused);
         }
-        let is_first_entry = scan.is_entry() && !before.iter().any(Scan::is_entry);
+        let is_first_entry = scan.is_entry() && !earlier_scans.iter().any(Scan::is_entry);
 
         self.checks_passed = true;
         self.feed_scan(FeedTag::Scan, number, scan.id, &scan.gate);
@@ -93,8 +93,8 @@ impl Sale {
     /// Returns whether a gate that refuses a ticket by log time may judge it by the system clock. A ticket keeps to one
     /// of the two times, so that it cannot use a day's entry twice.
     pub fn may_scan_by_system_clock(&self, ticket: TicketNumber) -> bool {
-        let open = self.extensions.clock_offsets.spans.last().filter(|it| it.until_ms.is_none());
-        let last = self.ticket_record(ticket).and_then(|it| it.scans.last());
-        open.zip(last).is_none_or(|(span, scan)| !(span.from_ms..=self.now_ms).contains(&scan.at_ms))
+        let open_span = self.extensions.clock_offsets.spans.last().filter(|span| span.until_ms.is_none());
+        let last_scan = self.ticket_record(ticket).and_then(|record| record.scans.last());
+        open_span.zip(last_scan).is_none_or(|(span, scan)| !(span.from_ms..=self.now_ms).contains(&scan.at_ms))
     }
 }

@@ -10,7 +10,7 @@ use crate::command::service::{CommandResult, success};
 use crate::event::policy::TransferPolicy;
 use crate::orders::gifts::Gift;
 use crate::orders::outbox::{CodeChange, OutboxTopic};
-use crate::orders::vault::Origin;
+use crate::orders::vault::{Origin, VaultEntry};
 use crate::sale::Sale;
 
 impl Sale {
@@ -25,12 +25,12 @@ impl Sale {
         let (ticket, gift) = self.check_end_gift(partner, order, place, gift, by_giver, self.now_ms)?;
 
         self.checks_passed = true;
-        let own_holder = self.holder_before_gift(&ticket);
+        let restored_holder = self.holder_before_gift(&ticket);
         let (mut recipient, mut holder) = (None, None);
         self.after_sale.ticket_records.update(ticket.number, |record| {
             recipient = record.recipient.take();
             if record.is_given {
-                holder = core::mem::replace(&mut record.holder, own_holder);
+                holder = core::mem::replace(&mut record.holder, restored_holder);
                 (record.medium, record.offer, record.is_given) = (String::new(), None, false);
             }
         });
@@ -54,21 +54,22 @@ impl Sale {
     fn holder_before_gift(&self, ticket: &Ticket) -> Option<u32> {
         let (order, place) = (ticket.order, ticket.number.place);
         let current = self.ticket_record(ticket.number)?.holder;
-        let mut own = None;
+        // Follow the chain of holders from the oldest entry, up to the first gift.
+        let mut named = None;
         for number in self.vault.of_order(order) {
             let entry = self.vault.get(number)?;
             // A transfer stores its holder directly before its recipient.
             let next = self.vault.get(number.saturating_add(1)).filter(|it| it.at_ms == entry.at_ms);
-            let is_gift = next.into_iter().chain([entry]).any(|it| it.origin == Origin::Recipient { order, place });
-            if is_gift || Some(number) == current {
+            let is_recipient = |entry: &VaultEntry| entry.origin == Origin::Recipient { order, place };
+            if is_recipient(entry) || next.is_some_and(is_recipient) || Some(number) == current {
                 break;
             }
-            if entry.origin == (Origin::Ticket { order, place }) && entry.replaces == own {
-                own = Some(number);
+            if entry.origin == (Origin::Ticket { order, place }) && entry.replaces == named {
+                named = Some(number);
             }
         }
-        let holder = self.vault.envelope(own)?;
-        own.filter(|_| self.check_document(ticket, holder).is_ok())
+        let holder = self.vault.envelope(named)?;
+        named.filter(|_| self.check_document(ticket, holder).is_ok())
     }
 
     pub fn check_end_gift(

@@ -1,7 +1,6 @@
 //! `GiveTicket`: transfers a ticket to a new holder with a new code. The old code and wristband stop working at once.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
-//! order. `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+//! A ticket's `place` is its index in its order. `planted` is true only in mutation tests.
 
 use std::sync::Arc;
 
@@ -24,7 +23,9 @@ impl Sale {
         place: u16,
         holder: Option<&Arc<Envelope>>,
     ) -> CommandResult {
-        holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
+        if let Some(holder) = holder {
+            self.vault.check_holder(holder)?;
+        }
         let (ticket, _) = self.check_transferable(partner, order, place, TransferPolicy::Gift)?;
 
         self.checks_passed = true;
@@ -34,8 +35,7 @@ impl Sale {
         if let Some(contact) = previous.and_then(|record| record.recipient) {
             self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
         }
-        let origin = Origin::Ticket { order, place };
-        let holder = holder.map(|it| self.store_envelope(partner, origin, it));
+        let holder = holder.map(|it| self.store_envelope(partner, Origin::Ticket { order, place }, it));
         self.after_sale.ticket_records.update(ticket.number, |record| {
             (record.holder, record.recipient) = (holder, None);
             // Unlink the wristband or card (`medium`), and withdraw any resale offer.

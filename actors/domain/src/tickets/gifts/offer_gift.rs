@@ -35,8 +35,7 @@ impl Sale {
                 .update(ticket.number, |record| (record.offer, record.recipient) = (None, None));
             self.reissue(&ticket, CodeChange::Withdrawn);
         }
-        let origin = Origin::Recipient { order, place };
-        let recipient = self.store_envelope(partner, origin, recipient);
+        let recipient = self.store_envelope(partner, Origin::Recipient { order, place }, recipient);
         self.after_sale.ticket_records.update(ticket.number, |record| record.recipient = Some(recipient));
         self.mark_order_changed(order);
         self.send_gift(ticket.number);

@@ -1,7 +1,5 @@
-//! `SendTicket`: gives a ticket away, and stores the contact of its recipient, who is sent this code and every later one.
-//!
-//! An *envelope* is an encrypted record of personal data in the sale's vault.
-//! A ticket's *place* is its index in its order.
+//! `SendTicket`: gives a ticket away, and stores the contact of its recipient, who is sent this code and every later
+//! one. `place` is the ticket's index in its order.
 
 use std::sync::Arc;
 
@@ -25,8 +23,7 @@ impl Sale {
         let number = self.ticket_of(order, place)?.number;
         self.give_ticket(partner, order, place, holder)?;
 
-        let origin = Origin::Recipient { order, place };
-        let recipient = self.store_envelope(partner, origin, recipient);
+        let recipient = self.store_envelope(partner, Origin::Recipient { order, place }, recipient);
         self.after_sale.ticket_records.update(number, |record| record.recipient = Some(recipient));
         self.send_gift(number);
         success()

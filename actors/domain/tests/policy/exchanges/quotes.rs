@@ -70,7 +70,7 @@ fn deal_that_is_worse_than_its_quote_is_refused() {
             let (id, provider) = (shop.next_id(), charge().provider);
             let payer = Payer::Quoted { provider, most: max_due, refund_least: min_refund };
             let ask = MakeDeal { order: OrderId(id), hold: HoldId(id), buyer: BuyerId(1), deal: deal.clone(), payer };
-            let command = Command::from(Service::MakeDeal { ask });
+            let command = Command::from(Service::MakeDeal { params: ask });
             assert_eq!(command.level(), 3);
             shop.apply(command)
         };

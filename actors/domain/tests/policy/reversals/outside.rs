@@ -73,7 +73,7 @@ fn refunds_due(shop: &Shop) -> Vec<(u16, i64)> {
     let tasks = shop.sale.payments_due(0, usize::MAX, |_, _| true);
     Vec::from_iter(tasks.into_iter().filter_map(|task| match task {
         PaymentTask::Refund { number, money, .. } => Some((number, money.amount)),
-        PaymentTask::Ask { .. } => None,
+        PaymentTask::Poll { .. } => None,
     }))
 }
 

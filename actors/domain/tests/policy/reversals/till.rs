@@ -77,7 +77,7 @@ fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order()
         note: None,
         tender: Tender::default(),
     });
-    shop.run(Service::ExchangeAtCounter { ask });
+    shop.run(Service::ExchangeAtCounter { params: ask });
     let upgrade = shop.sale.till_entries(order).next().unwrap().amount;
     shop.refund(order, &[]).unwrap();
     assert!((1..=upgrade).contains(&shop.sale.reversals(order)[0].by_partner));

@@ -17,7 +17,7 @@ fn apply(organiser: &mut Sale, command: Service) -> Outcome {
     let request = Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: IdempotencyKey(0),
+        key: IdempotencyKey::NONE,
         hash: 0,
         command: command.into(),
     };
@@ -38,7 +38,7 @@ fn write(number: u32, order: OrderId, amount: i64) -> Service {
 /// the part that is owed back, and whether the last booking was reopened.
 fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
     let (mut shop, _, order) = checkout(POLICY, TRANSFER);
-    let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera", 0));
+    let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera"));
     let writes = (0..).zip(amounts).map(|(number, amount)| write(number, order, *amount));
     for command in writes.chain([Service::Resolve { epoch: 1, since_ms: 0 }]) {
         assert!(matches!(apply(&mut organiser, command), Outcome::Done(_)));
@@ -105,7 +105,7 @@ impl Paid {
     }
 
     fn deliver(&mut self) {
-        self.shop.run(self.organiser.protocol().next_batch(SaleId::of_organiser("Opera", 0), EVENT).delivery());
+        self.shop.run(self.organiser.protocol().next_batch(SaleId::of_organiser("Opera"), EVENT).delivery());
     }
 
     fn admits(&self) -> bool {
@@ -165,10 +165,7 @@ fn suspension_ends_if_the_book_has_lost_its_debit() {
     let resolve = || Service::Resolve { epoch: START_MS, since_ms: 0 };
     apply(&mut paid.organiser, resolve());
     paid.shop.run(resolve());
-    apply(
-        &mut paid.organiser,
-        paid.shop.sale.protocol().next_batch(EVENT, SaleId::of_organiser("Opera", 0)).delivery(),
-    );
+    apply(&mut paid.organiser, paid.shop.sale.protocol().next_batch(EVENT, SaleId::of_organiser("Opera")).delivery());
     paid.deliver();
     assert!(paid.admits());
 }
@@ -223,7 +220,7 @@ fn transfer_counts_by_its_booking_day() {
         if is_closed {
             shop.run(Command::CloseSale);
         }
-        let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera", 0));
+        let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera"));
         organiser.raise_level(crate::policy::shop::NEWEST_LEVEL);
         let shares = vec![Share { order: (EVENT, order), name: "line".into(), amount }];
         let bookings = vec![Booking { day, money: euros(amount), shares, ..Booking::default() }.into()];
@@ -242,7 +239,7 @@ fn upload(shop: &mut Shop, order: OrderId, (day, amount): (u64, i64), reopens: b
     }
     // Each line comes from another book, so that all are new to the event.
     let name = shop.next_id().to_string();
-    let (mut organiser, id) = (Sale::named_organiser(&name, 1).unwrap(), SaleId::of_organiser(&name, 0));
+    let (mut organiser, id) = (Sale::named_organiser(&name, 1).unwrap(), SaleId::of_organiser(&name));
     organiser.raise_level(crate::policy::shop::NEWEST_LEVEL);
     let shares = vec![Share { order: (EVENT, order), name, amount }];
     let bookings = vec![Booking { day: day as i64, money: euros(amount), shares, ..Booking::default() }.into()];
@@ -291,7 +288,7 @@ fn transfer_beside_a_voucher_counts_by_its_booking_day_unless_that_was_spent() {
         shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
         let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
         let payer = Payer::Provider { provider: short_string(TRANSFER) };
-        shop.run(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
+        shop.run(Service::MakeDeal { params: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
         advance(&mut shop, 10);
         if is_spent {
             let other = shop.deal(deal, 0).unwrap();

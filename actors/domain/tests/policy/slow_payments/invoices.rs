@@ -37,7 +37,7 @@ impl Books {
         let request = Request {
             partner: PartnerId(0),
             channel: ChannelId(0),
-            key: IdempotencyKey(0),
+            key: IdempotencyKey::NONE,
             hash: 0,
             command: command.into(),
         };

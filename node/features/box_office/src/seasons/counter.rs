@@ -11,8 +11,7 @@ use onsale_api::operations::box_office::seasons::{HoldSeason, ReleaseSeason, Rel
 use onsale_api::operations::money::till::PaymentMethod;
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_api::requests;
-use onsale_api::requests::{CounterHold, CounterOrder};
+use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::PrintedOrder;
 use onsale_api::text::id_text;
 use onsale_core::features::Feature;
@@ -65,7 +64,7 @@ impl BoxOfficeAdmin {
             read_holds(&self.node, &ids, hold).await
         };
         let cart = place.await;
-        // After any other failure, a retry needs the holds.
+        // Release the holds after a refusal. After a rate limit (429) or a server error, a retry needs them.
         if matches!(&cart, Err(Refusal::Problem(problem)) if problem.status < 429) {
             release(&self.node, caller, event_id, step(key, 1), hold).await?;
         }
@@ -90,7 +89,7 @@ impl BoxOfficeAdmin {
             let season = read().await.map_err(retry_with_same_key(key))?;
             if let Some(season) = season.filter(|it| it.is_idle()) {
                 if let Some(refusal) = season.refusal.filter(|_| season.standing == SeasonStatus::Unsold) {
-                    return Err(Problem::rejected(refusal.why).with("event_id", refusal.event.0).into());
+                    return Err(Problem::rejected(refusal.why).with("event_id", refusal.event).into());
                 }
                 return Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?);
             }
@@ -110,7 +109,7 @@ impl BoxOfficeAdmin {
     async fn begin_season_sale(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         request: CounterOrder,
     ) -> Answer<()> {
@@ -140,17 +139,15 @@ impl BoxOfficeAdmin {
                 self.node.command_as(seller(caller), id, step(key, 4), describe.into()).await?;
             }
         }
+        let tender = self.money.current_tender(caller, event_id, method).await;
+        let records_prices = Feature::LostSeasonParts.is_active_at(self.node.map().log_level());
         let sell = Service::SellSeasonAtCounter {
             hold,
             order,
-            events: ids.into_iter().map(SaleId).collect(),
+            events: ids,
             payment,
-            tender: self.money.current_tender(caller, event_id, method).await,
-            prices: if Feature::LostSeasonParts.is_active_at(self.node.map().log_level()) {
-                prices
-            } else {
-                Vec::new()
-            },
+            tender,
+            prices: if records_prices { prices } else { Vec::new() },
         };
         self.node.command_as(seller(caller), event_id, key, sell.into()).await?;
         Ok(())
@@ -158,8 +155,8 @@ impl BoxOfficeAdmin {
 }
 
 /// Returns the events of a new season ticket, starting with the one that the request names.
-async fn events(node: &LocalNode, first: u64) -> Answer<Vec<u64>> {
-    let mut ids = Vec::from_iter(events_to_sell(node, first).await?.into_iter().map(|it| it.0));
+async fn events(node: &LocalNode, first: SaleId) -> Answer<Vec<SaleId>> {
+    let mut ids = Vec::from_iter(events_to_sell(node, first).await?.into_iter().map(|(id, _)| id));
     ids.sort_by_key(|id| *id != first);
     if ids[0] != first {
         return Err(conflict(message!("season.past")));
@@ -167,7 +164,12 @@ async fn events(node: &LocalNode, first: u64) -> Answer<Vec<u64>> {
     Ok(ids)
 }
 
-fn read_cart(caller: &Caller, event_id: u64, key: IdempotencyKey, cart: CounterHold) -> Result<CounterCart, Problem> {
+fn read_cart(
+    caller: &Caller,
+    event_id: SaleId,
+    key: IdempotencyKey,
+    cart: CounterHold,
+) -> Result<CounterCart, Problem> {
     let ((partner, channel), mut record) = (seller(caller), Vec::new());
     let (takes_house_seats, is_complimentary) = (cart.house_seats, cart.complimentary);
     let is_change = cart.replaces.is_some();
@@ -185,7 +187,7 @@ fn read_cart(caller: &Caller, event_id: u64, key: IdempotencyKey, cart: CounterH
 }
 
 /// Adds up the holds, after checking that they have the same places.
-async fn read_holds(node: &LocalNode, ids: &[u64], hold: HoldId) -> Answer<SeasonCart> {
+async fn read_holds(node: &LocalNode, ids: &[SaleId], hold: HoldId) -> Answer<SeasonCart> {
     let mut cart = SeasonCart { hold_id: id_text(hold.0), event_ids: ids.to_vec(), ..SeasonCart::default() };
     for &id in ids {
         let part = node.event_query(id, GetPart { id: hold.0 }).await?;
@@ -211,7 +213,7 @@ async fn read_holds(node: &LocalNode, ids: &[u64], hold: HoldId) -> Answer<Seaso
 async fn release(
     node: &LocalNode,
     caller: &Caller,
-    event_id: u64,
+    event_id: SaleId,
     key: IdempotencyKey,
     hold: HoldId,
 ) -> Answer<ReleasedSeason> {

@@ -41,14 +41,14 @@ impl BoxOfficeAdmin {
 /// An old order, with its places in the new plan.
 struct Holder {
     /// The last event in which it has tickets. It sends the invitation.
-    event_id: u64,
+    event_id: SaleId,
     has_email: bool,
     offer: Offer,
     /// The names of its places that cannot be offered.
     unavailable: Vec<String>,
 }
 
-async fn open(node: &LocalNode, event_id: u64, request: OpenRenewals) -> Answer<RenewalReport> {
+async fn open(node: &LocalNode, event_id: SaleId, request: OpenRenewals) -> Answer<RenewalReport> {
     let (season, previous) = (node.event_entry(event_id)?.details.season, request.previous_season);
     let (new_ids, overviews): (Vec<_>, Vec<_>) = events_to_sell(node, event_id).await?.into_iter().unzip();
     let until_ms = (node.zone(event_id).parse_time(request.until.trim()))
@@ -57,15 +57,16 @@ async fn open(node: &LocalNode, event_id: u64, request: OpenRenewals) -> Answer<
     let (old_ids, now_ms) = (event_ids(node, event_id, &previous)?, node.now_ms());
     let periods = || overviews.iter().map(|it| &it.renewal);
     let secret = periods().find(|it| it.previous == previous && it.until_ms > 0).map(|it| it.secret);
+    let is_new = secret.is_none();
     if let Some(open) = periods().find(|it| it.previous != previous && now_ms < it.until_ms) {
         return Err(conflict(message!("season.renewing", open.previous)));
-    } else if secret.is_none() && (old_ids.is_empty() || previous == season) {
+    } else if is_new && (old_ids.is_empty() || previous == season) {
         return Err(Problem::bad_request(message!("season.unknown", previous)).into());
-    } else if secret.is_none() && until_ms <= now_ms {
+    } else if is_new && until_ms <= now_ms {
         return Err(Problem::bad_request(message!("season.deadline")).into());
     }
     // The holders would be invited to a season that they cannot buy.
-    if secret.is_none() && node.query(event_id, |sale, _| sale.price_list().is_none()).await? {
+    if is_new && node.query(event_id, |sale, _| sale.price_list().is_none()).await? {
         return Err(conflict(message!("season.unpriced")));
     }
     let (mut holders, mut withdrawn) = (Vec::new(), Vec::new());
@@ -77,7 +78,7 @@ async fn open(node: &LocalNode, event_id: u64, request: OpenRenewals) -> Answer<
     holders.retain(|it| !it.offer.places.is_empty());
     if request.preview {
         return Ok(report);
-    } else if secret.is_none() && holders.is_empty() {
+    } else if is_new && holders.is_empty() {
         return Err(conflict(message!("season.no_holders", previous)));
     }
     let secret = secret.unwrap_or(u128::from_le_bytes(onsale_auth::secret::random().map_err(internal)?));
@@ -92,34 +93,40 @@ async fn open(node: &LocalNode, event_id: u64, request: OpenRenewals) -> Answer<
     Ok(report)
 }
 
-async fn keep_seats(node: &LocalNode, event_id: u64, period: &Period, all: Vec<Offer>) -> Answer<()> {
+async fn keep_seats(node: &LocalNode, event_id: SaleId, period: &Period, all: Vec<Offer>) -> Answer<()> {
     for offers in batches(all.into_iter()) {
         let command = Service::OfferRenewals { period: period.clone(), offers };
-        node.run_for_actor(event_id, IdempotencyKey(0), command).await?;
+        node.run_for_actor(event_id, IdempotencyKey::NONE, command).await?;
     }
     Ok(())
 }
 
-async fn invite(node: &LocalNode, period: Period, new_ids: &[u64], old_ids: &[u64], holders: &[Holder]) -> Answer<()> {
+async fn invite(
+    node: &LocalNode,
+    period: Period,
+    new_ids: &[SaleId],
+    old_ids: &[SaleId],
+    holders: &[Holder],
+) -> Answer<()> {
     let season = node.event_entry(new_ids[0])?.details.season;
     let invitation = Arc::new(Invitation {
         period,
         season,
-        event: SaleId(new_ids[new_ids.len() - 1]),
-        events: new_ids.iter().copied().map(SaleId).collect(),
+        event: new_ids[new_ids.len() - 1],
+        events: new_ids.to_vec(),
         shop_url: node.shop_links.get().map(|it| it.url.clone()).unwrap_or_default(),
     });
     for &id in old_ids {
         for orders in batches(holders.iter().filter(|it| it.event_id == id).map(|it| it.offer.order)) {
             let command = Service::InviteRenewals { invitation: Arc::clone(&invitation), orders };
-            node.run_for_actor(id, IdempotencyKey(0), command).await?;
+            node.run_for_actor(id, IdempotencyKey::NONE, command).await?;
         }
     }
     Ok(())
 }
 
 /// Keeps the holders' seats in an event whose season has open renewals, unless it keeps them already.
-pub fn extend_to(node: &LocalNode, event_id: u64) -> BoxFuture<'_, Answer<()>> {
+pub fn extend_to(node: &LocalNode, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
     Box::pin(async move {
         let (events, now_ms) = (included_events(node, event_id).await?, node.now_ms());
         let own = events.iter().find(|(id, _)| *id == event_id).map(|(_, it)| &it.renewal);
@@ -141,9 +148,9 @@ fn batches<T>(items: impl Iterator<Item = T>) -> Vec<Vec<T>> {
     batches
 }
 
-/// Gives each old order its places in the event where most of them match the new plan. So a date that was returned, or
-/// played in another hall, costs nobody a seat. Also returns an empty offer for each order that has no tickets left.
-async fn find_holders(node: &LocalNode, old_ids: &[u64], new_id: u64) -> Answer<(Vec<Holder>, Vec<Offer>)> {
+/// Gives each old order its places in the event where most of them match the new plan. So an event that was refunded,
+/// or held in another hall, costs nobody a seat. Also returns an empty offer for each order without tickets.
+async fn find_holders(node: &LocalNode, old_ids: &[SaleId], new_id: SaleId) -> Answer<(Vec<Holder>, Vec<Offer>)> {
     let (new_plan, mut holders) = (Arc::new(full_plan(node, new_id).await?), BTreeMap::<OrderId, Holder>::new());
     let mut owners = BTreeMap::<SeatRef, OrderId>::new();
     let mut returned = BTreeMap::<OrderId, Offer>::new();
@@ -185,7 +192,7 @@ async fn find_holders(node: &LocalNode, old_ids: &[u64], new_id: u64) -> Answer<
     Ok((holders.into_values().collect(), returned.into_values().collect()))
 }
 
-async fn drop_unavailable(node: &LocalNode, new_ids: &[u64], holders: &mut [Holder]) -> Answer<()> {
+async fn drop_unavailable(node: &LocalNode, new_ids: &[SaleId], holders: &mut [Holder]) -> Answer<()> {
     let (plan, mut unavailable) = (seat_names(node, new_ids[0]).await?, BTreeSet::new());
     for &id in new_ids {
         let (first, other) = (Arc::clone(&plan), seat_names(node, id).await?);
@@ -202,7 +209,7 @@ async fn drop_unavailable(node: &LocalNode, new_ids: &[u64], holders: &mut [Hold
 }
 
 /// Returns a plan with its GUIDs, which the cache of seat names drops.
-async fn full_plan(node: &LocalNode, event_id: u64) -> Answer<SeatMap> {
+async fn full_plan(node: &LocalNode, event_id: SaleId) -> Answer<SeatMap> {
     let layout = layout(node, event_id).await?;
     let (_, map) = blocking(move || onsale_plan::layout_from_bytes(&layout)).await?.map_err(internal)?;
     Ok(map)

@@ -28,12 +28,9 @@ fn places(map: &SeatMap) -> Vec<Place<'_>> {
             places.push(Place { index: SeatRef { section, seat: 0 }, guid: "", labels: [name, "", ""] });
         }
         let seats = details.rows.iter().flat_map(|row| row.seats.iter().map(move |seat| (row, seat)));
-        for (seat, (row, it)) in (0..).zip(seats).filter(|(_, (_, it))| !it.retired) {
-            places.push(Place {
-                index: SeatRef { section, seat },
-                guid: &it.guid,
-                labels: [name, &row.label, &it.number],
-            });
+        for (index, (row, seat)) in (0..).zip(seats).filter(|(_, (_, seat))| !seat.retired) {
+            let labels = [name, &row.label, &seat.number];
+            places.push(Place { index: SeatRef { section, seat: index }, guid: &seat.guid, labels });
         }
     }
     places

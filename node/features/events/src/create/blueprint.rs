@@ -23,7 +23,7 @@ pub(super) struct Blueprint {
     pub layout: Bytes,
     /// The size of the log entry that creates the sale.
     pub entry_bytes: usize,
-    /// A description of the point to which the best seats are closest.
+    /// Describes the point to which the best seats are closest.
     pub stage: String,
     pub warnings: Vec<String>,
     /// The seats that the plan keeps off sale.
@@ -61,14 +61,10 @@ impl Blueprint {
             VenueError::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
             error => invalid_plan(error.to_string()),
         })?;
-        let parts = [
-            layout.len(),
-            venue::to_proto(&imported.venue).encoded_len(),
-            rules::to_proto(&event.rules).encoded_len(),
-            ENTRY_OVERHEAD,
-        ];
+        let venue_and_rules =
+            venue::to_proto(&imported.venue).encoded_len() + rules::to_proto(&event.rules).encoded_len();
         Ok(Blueprint {
-            entry_bytes: parts.iter().sum(),
+            entry_bytes: layout.len() + venue_and_rules + ENTRY_OVERHEAD,
             venue: imported.venue,
             layout,
             stage: imported.report.stage.to_string(),

@@ -1,4 +1,4 @@
-//! Works out which categories and sections of a new hall stand for the event's own, so that its terms still apply.
+//! Decides which categories and sections of a new hall replace the event's, so that its prices and policy carry over.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,13 +16,15 @@ use onsale_units::{Message, message};
 const NAMED_MAX: usize = 10;
 
 pub(super) struct Matching {
-    /// See `MoveToHall`.
+    /// The event's category for each of the hall's, by name.
     pub categories: BTreeMap<String, String>,
+    /// The new section for each old one, by name. It is empty if there is none.
     pub sections: BTreeMap<String, String>,
     /// `sections` as indices in the revised plan.
     pub successors: BTreeMap<u16, u16>,
     /// Passes, their days, add-ons and time slots without seats, which belong to no hall. A cancelled day stays too.
     staying: BTreeSet<u16>,
+    /// The sections that the move retires.
     leaving: Vec<u16>,
     /// Those of `leaving` that are not on sale.
     stopped: Vec<u16>,
@@ -72,17 +74,18 @@ impl Matching {
 
         let old_names = Vec::from_iter(leaving.iter().map(|it| old(it).name.clone()));
         let new_names = Names::new(Vec::from_iter(hall.sections.iter().map(|it| it.name.clone())));
-        let stated = resolve(&request.sections, &Names::new(old_names))?;
+        let requested = resolve(&request.sections, &Names::new(old_names))?;
         let (mut sections, mut successors) = (BTreeMap::new(), BTreeMap::new());
+        // If both halls have exactly one standing section, or one seated section, these match whatever their names.
         let sole_pairs = [true, false]
             .map(|is_standing| sole(leaving.iter().map(old), is_standing).zip(sole(hall.sections.iter(), is_standing)));
         for (at, index) in leaving.iter().enumerate() {
             let name = &old(index).name;
-            let sole_pair = sole_pairs.iter().flatten().find(|it| it.0 == at);
-            let new = match stated.get(&at) {
+            let sole_pair = sole_pairs.iter().flatten().find(|(old_at, _)| *old_at == at);
+            let new = match requested.get(&at) {
                 Some(&"") => None,
                 Some(new) => Some(find(&new_names, new)?),
-                None => new_names.find(name).or(sole_pair.map(|it| it.1)),
+                None => new_names.find(name).or(sole_pair.map(|(_, new_at)| *new_at)),
             };
             let new = new.filter(|it| !hall.sections[*it].retired);
             successors.extend(new.map(|it| (*index, (current.sections.len() + it) as u16)));
@@ -128,14 +131,14 @@ impl Matching {
         let mut dropped =
             self.leaving.iter().copied().filter(|it| named.contains(it) && !self.successors.contains_key(it));
         let rules = &after.entry.rules;
-        let mut shut = (self.first_section as u16..map.sections.len() as u16).filter(|section| {
+        let mut without_entry = (self.first_section as u16..map.sections.len() as u16).filter(|section| {
             let admits = rules.iter().any(|it| it.sections.is_empty() || it.sections.contains(section));
             !rules.is_empty() && !admits && is_live(&map.sections[usize::from(*section)])
         });
         let warnings = [
             names(&mut dropped).map(|it| message!("move.dropped", it)),
             names(&mut self.stopped.iter().copied()).map(|it| message!("move.reopened", it)),
-            names(&mut shut).map(|it| message!("move.shut", it)),
+            names(&mut without_entry).map(|it| message!("move.shut", it)),
             names(&mut self.staying.iter().copied()).map(|it| message!("move.staying", it)),
         ];
         warnings.into_iter().flatten().collect()
@@ -145,7 +148,7 @@ impl Matching {
 /// Returns the position of the only standing, or the only seated, section.
 fn sole<'a>(sections: impl Iterator<Item = &'a Section>, is_standing: bool) -> Option<usize> {
     let mut found = sections.enumerate().filter(|(_, it)| !it.retired && it.rows.is_empty() == is_standing);
-    found.next().filter(|_| found.next().is_none()).map(|it| it.0)
+    found.next().filter(|_| found.next().is_none()).map(|(position, _)| position)
 }
 
 fn find(names: &Names, name: &str) -> Result<usize, Problem> {
@@ -153,8 +156,8 @@ fn find(names: &Names, name: &str) -> Result<usize, Problem> {
 }
 
 /// Replaces the keys by their positions in `names`.
-fn resolve<'a>(stated: &'a BTreeMap<String, String>, names: &Names) -> Result<BTreeMap<usize, &'a str>, Problem> {
-    stated.iter().map(|(key, value)| Ok((find(names, key)?, value.as_str()))).collect()
+fn resolve<'a>(requested: &'a BTreeMap<String, String>, names: &Names) -> Result<BTreeMap<usize, &'a str>, Problem> {
+    requested.iter().map(|(key, value)| Ok((find(names, key)?, value.as_str()))).collect()
 }
 
 /// Returns the sorted categories that have places.
@@ -174,15 +177,15 @@ fn adopt_categories(
     in_use: &[usize],
     known: &[usize],
     hall: &mut SeatMap,
-    stated: &BTreeMap<String, String>,
+    requested: &BTreeMap<String, String>,
 ) -> Result<BTreeMap<String, String>, Problem> {
     let names = |map: &SeatMap| Names::new(Vec::from_iter(map.categories.iter().map(|it| it.name.clone())));
-    let (own, stated) = (names(current), resolve(stated, &names(hall))?);
+    let (own, requested) = (names(current), resolve(requested, &names(hall))?);
     let (used, mut pairs) = (categories_of(hall.sections.iter()), BTreeMap::new());
     for (at, category) in hall.categories.iter_mut().enumerate() {
         let position = used.binary_search(&at).ok();
         let by_position = in_use[position.unwrap_or(0).min(in_use.len() - 1)];
-        let index = match stated.get(&at) {
+        let index = match requested.get(&at) {
             Some(name) => find(&own, name)?,
             None => own.find(&category.name).filter(|it| known.contains(it)).unwrap_or(by_position),
         };

@@ -27,14 +27,14 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::undo_import);
 }
 
-fn used(detail: impl Into<Message>) -> Refusal {
+fn already_used(detail: impl Into<Message>) -> Refusal {
     Problem::rejected(Rejection::TicketUsed).with_explanation(detail).into()
 }
 
 impl EventAdmin {
     async fn list_imports(&self, _: &Call, ListImports { event_id }: ListImports) -> Answer<ImportList> {
         let history = self.node.query(event_id, |sale, _| Arc::clone(&sale.extensions().imports)).await?;
-        let is_plan = self.node.query(event_id, |sale, _| sale.membership_plan().is_some()).await?;
+        let is_plan = self.is_membership_plan(event_id).await?;
         let imports = history.iter().rev().map(|it| PastImport::new(it, is_plan)).collect();
         Ok(ImportList { imports, has_gift_cards: true })
     }
@@ -44,10 +44,10 @@ impl EventAdmin {
         _: &Call,
         UndoImport { event_id, import_id: Id(id) }: UndoImport,
     ) -> Answer<PastImport> {
-        let (record, organiser) = (self.import_record(event_id, id).await?, self.node.event_entry(event_id)?.organiser);
+        let (record, organiser) = (self.import_record(event_id, id).await?, self.organiser_of(event_id)?);
         let mut deleted = Vec::new();
         for event in &record.events {
-            match self.node.event_entry(event.0) {
+            match self.node.event_entry(*event) {
                 Ok(entry) if entry.organiser == organiser => {}
                 Ok(_) => return Err(Problem::new(Reason::Conflict, message!("import.undo_moved")).permanent().into()),
                 Err(_) => deleted.push(*event),
@@ -59,14 +59,14 @@ impl EventAdmin {
             self.check_cards_unused(event_id, &record).await?;
         }
 
-        let command = Service::UndoImport { id, event: SaleId(event_id), deleted };
-        self.node.run_service(event_id, IdempotencyKey(0), command).await?;
+        let command = Service::UndoImport { id, event: event_id, deleted };
+        self.node.run_service(event_id, IdempotencyKey::NONE, command).await?;
         loop {
             match self.node.query(event_id, move |sale, _| sale.import_undo_status(id)).await? {
                 Some((Status::Committed, true)) => break,
                 Some((Status::Aborted { refusal }, _)) => {
-                    self.check_orders_unused(refusal.event.0, id).await?;
-                    return Err(Problem::rejected(refusal.why).with("event_id", refusal.event.0).into());
+                    self.check_orders_unused(refusal.event, id).await?;
+                    return Err(Problem::rejected(refusal.why).with("event_id", refusal.event).into());
                 }
                 Some((_, false)) => tokio::time::sleep(POLL_INTERVAL).await,
                 _ => return Err(Problem::unknown_outcome().into()),
@@ -77,17 +77,20 @@ impl EventAdmin {
         }
         self.node.forget_mapping(&organiser, &id_text(id)).await.map_err(|_| Problem::unknown_outcome())?;
         let undone = self.import_record(event_id, id).await?;
-        let is_plan = self.node.query(event_id, |sale, _| sale.membership_plan().is_some()).await?;
-        Ok(PastImport::new(&undone, is_plan))
+        Ok(PastImport::new(&undone, self.is_membership_plan(event_id).await?))
     }
 
-    async fn import_record(&self, event_id: u64, id: u128) -> Answer<Arc<Record>> {
+    async fn is_membership_plan(&self, event_id: SaleId) -> Answer<bool> {
+        self.node.query(event_id, |sale, _| sale.membership_plan().is_some()).await
+    }
+
+    async fn import_record(&self, event_id: SaleId, id: u128) -> Answer<Arc<Record>> {
         let record = self.node.query(event_id, move |sale, _| sale.import_record(id).cloned()).await?;
         Ok(record.ok_or_else(|| Problem::new(Reason::UnknownPath, message!("import.undo_unknown")))?)
     }
 
-    /// Names the orders for which an event refuses, if this node has a replica of it.
-    async fn check_orders_unused(&self, event_id: u64, id: u128) -> Answer<()> {
+    /// Fails, naming the orders, if imported ones have been used. It needs a local replica to tell.
+    async fn check_orders_unused(&self, event_id: SaleId, id: u128) -> Answer<()> {
         let Ok(replica) = self.node.replica(event_id) else { return Ok(()) };
         let numbers = self.node.read(&replica, move |sale, _| {
             let orders = sale.used_orders_of_import(id).take(NAMED_ORDERS_MAX);
@@ -99,14 +102,14 @@ impl EventAdmin {
         }
         let event = self.import_performance(&self.node.event_entry(event_id)?);
         let date = event.starts_at.map(|it| it.strftime(" %Y-%m-%d %H:%M").to_string());
-        Err(used(message!(
+        Err(already_used(message!(
             "import.undo_used",
             format!("{}{}", event.name, date.unwrap_or_default()),
             numbers.join(", ")
         )))
     }
 
-    async fn check_vouchers_unspent(&self, event_id: u64, record: &Record) -> Answer<()> {
+    async fn check_vouchers_unspent(&self, event_id: SaleId, record: &Record) -> Answer<()> {
         let vouchers = record.vouchers.clone();
         let is_spent = if record.card_issuer.is_some() {
             let keys = vouchers.iter().map(|(key, _)| *key).collect();
@@ -120,13 +123,13 @@ impl EventAdmin {
                 .await?
         };
         if is_spent {
-            return Err(used(message!("import.undo_spent")));
+            return Err(already_used(message!("import.undo_spent")));
         }
         Ok(())
     }
 
     /// A membership card is used in other events, which keep its visits and member tickets.
-    async fn check_cards_unused(&self, event_id: u64, record: &Arc<Record>) -> Answer<()> {
+    async fn check_cards_unused(&self, event_id: SaleId, record: &Arc<Record>) -> Answer<()> {
         let shared = Arc::clone(record);
         let cards = self.node.query(event_id, move |sale, now_ms| {
             let orders = sale.membership_plan().map_or(&[][..], |_| &shared.orders);
@@ -139,8 +142,8 @@ impl EventAdmin {
         }
         for other in self.other_events_since(&self.node.event_entry(event_id)?, record.at_ms) {
             let call = NodeCall::CardUse { cards: cards.clone() };
-            if self.ask_other_event::<bool>(other.sale_id, call).await? {
-                return Err(used(message!("import.undo_member", other.name)));
+            if self.query_other_event::<bool>(SaleId(other.sale_id), call).await? {
+                return Err(already_used(message!("import.undo_member", other.name)));
             }
         }
         Ok(())

@@ -10,8 +10,9 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::revision::{Revised, set_capacities};
 use onsale_api::text::id_text;
+use onsale_core::ids::SaleId;
 use onsale_plan::revision::{Hints, Wanted};
-use onsale_plan::{Imported, Options};
+use onsale_plan::{Imported, Options, unpack};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::message;
 use onsale_units::text::same_in_order;
@@ -37,6 +38,7 @@ impl EventAdmin {
         let mut hints =
             Hints { keep: Vec::new(), renames: request.renames.into_iter().collect(), trusts_ids: request.match_ids };
         if request.hall_id.is_some() {
+            // Passes, add-ons and time slots belong to no hall, so they stay.
             let policy = self.node.read(&replica, |sale, _| Arc::clone(sale.policy())).await?;
             let inventory = &policy.inventory;
             hints.keep.extend(inventory.passes.iter().flat_map(|it| &it.includes));
@@ -47,13 +49,13 @@ impl EventAdmin {
         let plan_version = request.plan_version.or(Some(map.version));
         let plan = if request.capacities.is_empty() {
             let plan = self.wanted_plan(&call.caller, event_id, request.plan, request.hall_id).await?;
-            // A change that is meant for a whole series or venue must not bring back the hall that a date has left.
+            // A change that is meant for a whole series or venue must not bring back the hall that this event has left.
             let has_moved = self.node.read(&replica, |sale, _| sale.extensions().moved.last_request.is_some()).await?;
             if has_moved && !same_in_order(&plan.seat_map.name, &map.name) {
                 let reason = message!("revision.hall", map.name, plan.seat_map.name);
                 return Err(Problem::new(Reason::Conflict, reason).permanent().into());
             }
-            // Names that were meant for another version get that version's refusal.
+            // An outdated request is refused for its version, not for its names.
             if plan_version == Some(map.version) {
                 check_renames(&hints.renames, &map, &plan.seat_map)?;
             }
@@ -74,23 +76,24 @@ impl EventAdmin {
     pub(crate) async fn wanted_plan(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         plan: Option<Box<RawValue>>,
         hall_id: Option<String>,
     ) -> Answer<Imported> {
         match (plan, hall_id) {
-            (Some(plan), None) => Ok(self.node.parse(event_id, move || import(plan.get().as_bytes(), true)).await??),
+            (Some(plan), None) => {
+                Ok(self.node.parse(event_id, move || import(plan.get().as_bytes(), Source::Request)).await??)
+            }
             (None, Some(id)) => {
                 let id = id_text(requests::id("hall_id", &id)?);
-                self.read_hall(&id, caller, |hall| import(&onsale_plan::unpack(&hall.plan).map_err(internal)?, false))
-                    .await
+                self.read_hall(&id, caller, |hall| import(&unpack(&hall.plan).map_err(internal)?, Source::Hall)).await
             }
             _ => Err(Problem::bad_request("set exactly one of plan and hall_id").into()),
         }
     }
 }
 
-/// Refuses a new name that would be ignored. That of a revision which has been applied is accepted again.
+/// Refuses a rename that would be ignored. One that was already applied is accepted, so that a retry succeeds.
 fn check_renames(renames: &[(String, String)], current: &SeatMap, wanted: &SeatMap) -> Result<(), Problem> {
     let has = |map: &SeatMap, name: &str| {
         let name = name.trim().to_lowercase();
@@ -104,8 +107,14 @@ fn check_renames(renames: &[(String, String)], current: &SeatMap, wanted: &SeatM
     }
 }
 
-/// A saved hall was checked when it was saved.
-fn import(json: &[u8], is_new: bool) -> Result<Imported, Problem> {
+enum Source {
+    Request,
+    /// It was checked when it was saved.
+    Hall,
+}
+
+fn import(json: &[u8], source: Source) -> Result<Imported, Problem> {
+    let is_new = matches!(source, Source::Request);
     // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
     let options = Options { dedupe: true, requires_wheelchair_choice: is_new, ..Options::default() };
     onsale_plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error))

@@ -27,7 +27,7 @@ impl EventAdmin {
         revision: Revision,
         prepared: &mut Prepared,
     ) -> Answer<()> {
-        let event_id = replica.id().0;
+        let event_id = replica.id();
         let read = self
             .node
             .read(replica, |sale, _| (sale.price_list(), Arc::clone(sale.policy()), sale.policy_fingerprint()));

@@ -19,7 +19,7 @@ use onsale_api::{defaults, requests, timestamp};
 use onsale_backup::reapply::LOST_ORDER_PURPOSE;
 use onsale_box_office::seasons;
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::{IdempotencyKey, SeatRef};
+use onsale_core::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_core::orders::PriceList;
 use onsale_core::seating::Purpose;
 use onsale_domain::command::{Command, Service};
@@ -34,6 +34,7 @@ use serde_json::value::RawValue;
 
 use crate::EventAdmin;
 use crate::create::sale_id;
+use crate::seats::{has_seat, seats_in};
 
 const WEEK_MS: i64 = 7 * 86_400_000;
 
@@ -63,7 +64,7 @@ pub(crate) struct SourceEvent {
 
 impl EventAdmin {
     /// Reads an event at its leader, and refuses one that cannot be repeated.
-    pub(crate) async fn original(&self, caller: &Caller, event_id: u64) -> Answer<SourceEvent> {
+    pub(crate) async fn source_of_series(&self, caller: &Caller, event_id: SaleId) -> Answer<SourceEvent> {
         let mut original = self.read_source(caller, event_id).await?;
         let label = self.node.performance(event_id)?.label();
         let refuse = |reason| Err(Problem::bad_request(format!("cannot repeat {label}: {reason}")).into());
@@ -89,7 +90,7 @@ impl EventAdmin {
         Ok(original)
     }
 
-    /// Gives a source the details of its series in place of its overrides. A hall of its own keeps its venue.
+    /// Replaces the source's own details by those of its series. It keeps its venue if it is in another hall.
     pub(crate) async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
         let entry = &mut source.summary.entry;
         if let Some(series_id) = entry.series_id {
@@ -107,10 +108,11 @@ impl EventAdmin {
         Ok(())
     }
 
-    /// Returns whether an event has the same hall as the last date of its series at a venue.
-    async fn fits_venue(&self, event_id: u64, series_id: u64, venue: &str) -> Answer<bool> {
-        let dates = self.dates_of(&self.node.event_entry(event_id)?.organiser, series_id);
-        let Some(other) = dates.into_iter().rfind(|id| self.node.event_entry(*id).is_ok_and(|it| it.venue == venue))
+    /// Returns whether an event has the same hall as the last performance of its series at a venue.
+    async fn fits_venue(&self, event_id: SaleId, series_id: u64, venue: &str) -> Answer<bool> {
+        let performances = self.performances_of(&self.organiser_of(event_id)?, series_id);
+        let Some(other) =
+            performances.into_iter().rfind(|id| self.node.event_entry(*id).is_ok_and(|it| it.venue == venue))
         else {
             return Ok(false);
         };
@@ -135,7 +137,7 @@ impl EventAdmin {
     pub(crate) async fn source_of_copy(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         copy: CopyEvent,
     ) -> Answer<(SourceEvent, i64)> {
@@ -151,7 +153,7 @@ impl EventAdmin {
             None if copy.rehearsal && from_ms < now_ms => 0,
             None => from_ms,
         };
-        let by_ms = if from_ms == 0 || start_ms == 0 {
+        let shift_ms = if from_ms == 0 || start_ms == 0 {
             0
         } else {
             zone.local(start_ms).clock_ms() - zone.local(from_ms).clock_ms()
@@ -162,13 +164,13 @@ impl EventAdmin {
             source.warnings.push(message!("setup.test"));
         }
         entry.test_mode = is_test;
-        if source.has_slots && by_ms == 0 && !entry.test_mode {
+        if source.has_slots && shift_ms == 0 && !entry.test_mode {
             return Err(Problem::bad_request(message!("setup.slots")).into());
         }
         let layout = self.node.read_layout(event_id).await?.map;
-        let slots = MovedSlots::new(&onsale_plan::slots::starts(&layout), by_ms);
+        let slots = MovedSlots::new(&onsale_plan::slots::starts(&layout), shift_ms);
         source.plan.plan = RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
-        if !slots.is_empty() && by_ms % WEEK_MS != 0 {
+        if !slots.is_empty() && shift_ms % WEEK_MS != 0 {
             source.warnings.push(message!("setup.weekdays"));
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
@@ -186,7 +188,7 @@ impl EventAdmin {
         }
         (entry.name, source.moved_slots) = (copy.name, slots);
         let opens_ms = entry.sale_opens_at.as_deref().and_then(timestamp::parse);
-        if opens_ms.is_some_and(|at_ms| at_ms + by_ms <= now_ms) {
+        if opens_ms.is_some_and(|at_ms| at_ms + shift_ms <= now_ms) {
             entry.sale_opens_at = None;
             source.warnings.push(message!("setup.opening"));
         }
@@ -201,16 +203,13 @@ impl EventAdmin {
         } else {
             self.check_copied_policy(event_id).await?;
             source.offers = self.series_limits(event_id).await?;
-            for terms in &source.offers {
-                let warning = message!("shared.copy", terms.target.id);
-                source.warnings.push(warning);
-            }
+            source.warnings.extend(source.offers.iter().map(|terms| message!("shared.copy", terms.target.id)));
         }
         Ok((source, start_ms))
     }
 
     /// Checks that a copy can get this event's policy, so that a refusal leaves no event behind.
-    pub(crate) async fn check_copied_policy(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn check_copied_policy(&self, event_id: SaleId) -> Answer<()> {
         let policy = self.current_policy(event_id).await?;
         if let Some(terms) = &policy.bank_transfer
             && onsale_money::bank_transfers::qr_iban_problem(&policy).is_some()
@@ -227,7 +226,7 @@ impl EventAdmin {
     pub(crate) async fn files_for_copy(
         &self,
         source: &SourceEvent,
-        event_id: u64,
+        event_id: SaleId,
         fixed_sale_dates: bool,
     ) -> Answer<[Option<String>; 2]> {
         let from = Performance {
@@ -244,7 +243,7 @@ impl EventAdmin {
         Ok([prices, policy].map(|text| Some(source.moved_slots.rename(&text?))))
     }
 
-    async fn read_source(&self, caller: &Caller, event_id: u64) -> Answer<SourceEvent> {
+    async fn read_source(&self, caller: &Caller, event_id: SaleId) -> Answer<SourceEvent> {
         self.require_created(event_id).await?;
         self.node.require_set_up(event_id)?;
         let replica = self.node.fresh_replica(event_id).await?;
@@ -261,12 +260,9 @@ impl EventAdmin {
         if has_room {
             warnings.push(message!("setup.rooms"));
         }
-        let seats = replica
-            // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.
-            .seats(false)
-            .await
-            .map_err(|failure| self.node.read_failed(failure))?;
-        let series_id = self.node.map().series_of(event_id).unwrap_or(event_id);
+        let linearizable = false; // `fresh_replica` has checked that the replica is up to date.
+        let seats = replica.seats(linearizable).await.map_err(|failure| self.node.read_failed(failure))?;
+        let series_id = self.node.map().series_of(event_id.0).unwrap_or(event_id.0);
         // The copy could not get these prices, and would be left without any.
         if let Some(id) = prices.iter().flat_map(|(_, it)| self.revealing_types(&it.list)).next() {
             return Err(Problem::bad_request(message!("terms.type_code", id)).into());
@@ -320,7 +316,7 @@ impl EventAdmin {
     pub(crate) fn rule_start_ms(&self, original: &SourceEvent) -> i64 {
         let (map, event_id) = (self.node.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
-        let own = map.series_members(original.series_id).find(|member| member.sale_id == event_id);
+        let own = map.series_members(original.series_id).find(|member| member.sale_id == event_id.0);
         own.filter(|_| has_others).map_or(original.starts_at_ms, |member| member.planned_start_ms)
     }
 
@@ -356,7 +352,7 @@ impl EventAdmin {
         if let Some(existing) = self.find_performance(caller, series_id, start_ms)? {
             return Ok(existing);
         }
-        let first = original.summary.entry.event_id;
+        let first = original.summary.entry.event_id.0;
         // The original becomes the first member of a new series.
         if self.node.map().series_of(first).is_none() {
             let member = PutSeriesMember {
@@ -368,7 +364,7 @@ impl EventAdmin {
             self.finish_performance(member).await?;
         }
         let member = PutSeriesMember {
-            sale_id: sale_id(key),
+            sale_id: sale_id(key).0,
             series_id,
             planned_start_ms: start_ms,
             creation_key: key.0.to_be_bytes().to_vec().into(),
@@ -387,7 +383,7 @@ impl EventAdmin {
     }
 
     /// Returns an event's start time, which is 0 if unset. Returns `None` until the event has been created.
-    pub(crate) fn created_event_start_ms(&self, event_id: u64) -> Option<i64> {
+    pub(crate) fn created_event_start_ms(&self, event_id: SaleId) -> Option<i64> {
         let entry = self.node.event_entry(event_id).ok()?;
         (entry.state != SaleState::Reserved).then_some(entry.starts_at_ms)
     }
@@ -396,7 +392,7 @@ impl EventAdmin {
     pub(crate) async fn copy_settings(
         &self,
         original: &SourceEvent,
-        sale_id: u64,
+        sale_id: SaleId,
         key: impl Fn() -> IdempotencyKey,
     ) -> Answer<()> {
         self.require_created(sale_id).await?;
@@ -427,13 +423,14 @@ impl EventAdmin {
     }
 
     /// Copies the listing, which may publish the copy. A retry keeps one that has been edited since.
-    pub(crate) async fn copy_listing(&self, original: &SourceEvent, sale_id: u64) -> Answer<()> {
-        let mut blank = PutListing { sale_id, ..PutListing::default() };
+    pub(crate) async fn copy_listing(&self, original: &SourceEvent, sale_id: SaleId) -> Answer<()> {
+        let mut blank = PutListing { sale_id: sale_id.0, ..PutListing::default() };
         DraftAccess::set(&mut blank, Some(defaults::NEW_EVENT_ACCESS));
-        let current = self.node.map().listings.get(&sale_id).cloned();
+        let current = self.node.map().listings.get(&sale_id.0).cloned();
         if current.map_or(original.listing.is_some(), |it| *it.0 == blank) {
             let listing = original.listing.clone().unwrap_or_default();
-            self.put_listing(PutListing { sale_id, zone: String::new(), ..PutListing::clone(&listing) }).await?;
+            self.put_listing(PutListing { sale_id: sale_id.0, zone: String::new(), ..PutListing::clone(&listing) })
+                .await?;
         }
         Ok(())
     }
@@ -449,20 +446,13 @@ impl EventAdmin {
 fn blocked_by_purpose(seats: &SeatsView, purposes: Vec<Purpose>) -> Vec<(Option<String>, Vec<SeatRef>)> {
     let mut unnamed = BTreeSet::new();
     for (section, view) in (0..=u16::MAX).zip(&seats.sections) {
-        // `blocked` has one bit per seat, lowest bit first. For example, seat 10 is bit 2 of byte 1.
-        let is_blocked =
-            |seat: &u32| view.blocked.get(*seat as usize / 8).is_some_and(|byte| (byte >> (seat % 8)) & 1 == 1);
-        let seats = (0..view.seat_count).filter(is_blocked);
+        let seats = (0..view.seat_count).filter(|seat| has_seat(&view.blocked, *seat));
         unnamed.extend(seats.map(|seat| SeatRef { section, seat }));
     }
     let mut groups = Vec::new();
     for Purpose { name, seats } in purposes {
-        let seats = seats.iter().flat_map(|run| {
-            let section = run.section;
-            (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
-        });
         // A purpose also lists its seats that have since been sold. The copy blocks those too.
-        let seats: Vec<SeatRef> = seats.collect();
+        let seats = Vec::from_iter(seats_in(&seats));
         for seat in &seats {
             unnamed.remove(seat);
         }

@@ -1,4 +1,5 @@
-//! Reads and checks the details of a series, and works out what a performance inherits from them.
+//! Reads and checks the details that a series' performances (*dates*) share, such as the name, venue and pictures, and
+//! works out what each inherits. A performance that has its own value for a field overrides it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -60,7 +61,7 @@ fn inherit(own: &Values, series: &Values, follows: impl Fn(&str, &str) -> bool) 
 }
 
 impl EventAdmin {
-    fn values_of(&self, event_id: u64) -> Answer<Values> {
+    fn values_of(&self, event_id: SaleId) -> Answer<Values> {
         let entry = self.node.event_entry(event_id)?;
         let details = SharedDetails {
             name: entry.name,
@@ -71,22 +72,22 @@ impl EventAdmin {
         Ok(details.with_listing(self.read_listing(event_id)?).into_values())
     }
 
-    /// Returns a change that only gives the organiser the series and its dates.
+    /// Returns a change that only registers the series and its dates with the organiser.
     pub(super) fn empty_change(&self, organiser: &str, series: u64) -> SeriesChange {
-        let dates = self.dates_of(organiser, series);
+        let dates = self.performances_of(organiser, series);
         let finished = dates.iter().filter(|id| self.node.require_set_up(**id).is_ok());
         let values = Vec::from_iter(finished.filter_map(|id| self.values_of(*id).ok()));
         SeriesChange {
             series,
             initial: most_common(&values),
-            dates: dates.into_iter().map(SaleId).collect(),
+            dates: dates.into_iter().collect(),
             ..SeriesChange::default()
         }
     }
 
-    /// Returns the details of an event's series. Until the organiser has it, they are what most dates have.
-    pub(crate) async fn series_details(&self, event_id: u64) -> Answer<SeriesDetails> {
-        let (series, organiser) = (self.series_id(event_id)?, self.node.event_entry(event_id)?.organiser);
+    /// Returns the details of an event's series. Until it is registered, they are what most dates have.
+    pub(crate) async fn series_details(&self, event_id: SaleId) -> Answer<SeriesDetails> {
+        let (series, organiser) = (self.series_id(event_id)?, self.organiser_of(event_id)?);
         if let Some(stored) = self.node.query_organiser(&organiser, &GetSeries { series }).await? {
             return Ok(Arc::unwrap_or_clone(stored.details));
         }
@@ -100,7 +101,7 @@ impl EventAdmin {
         GetSeriesDetails { event_id }: GetSeriesDetails,
     ) -> Answer<SeriesDescription> {
         let SeriesDetails { series, values, .. } = self.series_details(event_id).await?;
-        let dates = self.dates_of(&self.node.event_entry(event_id)?.organiser, series);
+        let dates = self.performances_of(&self.organiser_of(event_id)?, series);
         let overrides = dates.into_iter().filter_map(|event_id| {
             let fields = Vec::from_iter(differences(&self.values_of(event_id).ok()?, &values));
             (!fields.is_empty()).then_some(DateOverride { event_id, fields })
@@ -115,14 +116,14 @@ impl EventAdmin {
     /// Checks a request, and returns the change that it makes to the details `old`.
     pub(crate) fn check_details(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         old: &SeriesDetails,
         request: &DescribeSeries,
     ) -> Answer<SeriesChange> {
-        let organiser = self.node.event_entry(event_id)?.organiser;
+        let organiser = self.organiser_of(event_id)?;
         let mut change = self.empty_change(&organiser, old.series);
         for DateOverride { event_id, fields } in &request.reset {
-            if !change.dates.contains(&SaleId(*event_id)) {
+            if !change.dates.contains(event_id) {
                 let reason = format!("reset: event {event_id} is not a performance of this series");
                 return Err(Problem::bad_request(reason).into());
             }
@@ -169,17 +170,17 @@ impl EventAdmin {
 
     /// Works out what a performance inherits. Returns its new listing and its other changes, each if there is any.
     ///
-    /// `since` is the version that the sale has followed, which owns the venue and address. The map owns the rest, and
-    /// has its own version, because a restore can take back one without the other.
+    /// `since` is the last version of the details that the sale has applied, and covers the venue and address. The map
+    /// stores the other fields and its own version, because a restore can roll back one without the other.
     pub(crate) fn inherited_changes(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         details: &SeriesDetails,
         since: u64,
         request: &DescribeSeries,
     ) -> Answer<(Option<PutListing>, Option<ChangeEvent>)> {
         let (entry, own) = (self.node.event_entry(event_id)?, self.values_of(event_id)?);
-        let listed_since = self.node.map().series.get(&event_id).map_or(0, |it| it.details_version);
+        let listed_since = self.node.map().series.get(&event_id.0).map_or(0, |it| it.details_version);
         let resets = request.reset.iter().filter(|it| it.event_id == event_id);
         let mut reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
         let (is_move, venue) = (details.moved_version > since, get(&own, "venue"));

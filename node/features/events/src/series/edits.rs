@@ -1,11 +1,11 @@
-//! Selects the performances of a task, and carries out an edit in one of them.
+//! Defines what a request may ask of a series, selects the performances that it concerns, and edits one of them.
 
 use onsale_api::call::{Answer, Caller};
 use onsale_api::responses::EventEntry;
 use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::edits::{EditSeries, EventEdit};
 use onsale_api::series::{ChangeSeries, PerformanceFilter};
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_money::payment_accounts::events::bind;
 use onsale_units::Message;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use crate::EventAdmin;
 
 const EDITS_PER_DATE_MAX: usize = 8;
 
-/// What a request asks of each selected performance. Organisers and sales store it as JSON, so it can only grow.
+/// What a request asks of each selected performance. It is stored as JSON, so variants can only be added.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum SeriesTask {
@@ -46,14 +46,14 @@ impl EventAdmin {
     pub(crate) fn select_for_task(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         task: &SeriesTask,
     ) -> Answer<(u64, Vec<EventEntry>)> {
         let mut events = self.node.series(caller, event_id)?.events;
         match task {
             SeriesTask::Change(change) => return self.select_performances(caller, event_id, change),
             SeriesTask::Describe(_) => {
-                let organiser = self.node.event_entry(event_id)?.organiser;
+                let organiser = self.organiser_of(event_id)?;
                 events.retain(|it| it.organiser == organiser);
             }
             SeriesTask::Edit(request) => {
@@ -79,7 +79,7 @@ impl EventAdmin {
     pub(crate) async fn edit_event(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         edit: EventEdit,
     ) -> Answer<(bool, Vec<Message>)> {
@@ -88,8 +88,7 @@ impl EventAdmin {
                 let has_prices = change.prices.is_some();
                 let mut saved = Box::pin(self.change_terms(caller, event_id, key, *change)).await?;
                 if has_prices {
-                    let shared = Box::pin(self.share_saved_codes(event_id)).await?;
-                    saved.warnings.extend(shared);
+                    saved.warnings.extend(Box::pin(self.share_saved_codes(event_id)).await?);
                 }
                 return Ok((saved.changed, saved.warnings));
             }
@@ -98,12 +97,10 @@ impl EventAdmin {
                 return Ok((true, Vec::new()));
             }
             EventEdit::Seller(edit) => {
-                let is_changed = Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?;
-                return Ok((is_changed, Vec::new()));
+                return Ok((Box::pin(self.set_seller_terms(caller, event_id, key, edit)).await?, Vec::new()));
             }
             EventEdit::ReferralLink(edit) => {
-                let is_changed = Box::pin(self.set_referral(caller, event_id, key, edit)).await?;
-                return Ok((is_changed, Vec::new()));
+                return Ok((Box::pin(self.set_referral(caller, event_id, key, edit)).await?, Vec::new()));
             }
             EventEdit::Block(seats) => self.block(event_id, key, seats).await,
             EventEdit::Unblock(seats) => self.unblock(event_id, key, seats).await,

@@ -23,7 +23,7 @@ use onsale_api::series::PerformanceOutcome::{self, Failed, Skipped};
 use onsale_api::series::{CopiedEvent, PerformanceResult, Series, SeriesResult};
 use onsale_api::text::id_text;
 use onsale_auth::secret::random;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
 use onsale_units::message::{Message, listed_ids};
 use serde::{Deserialize as _, Serialize};
@@ -54,7 +54,7 @@ impl EventAdmin {
         call: &Call,
         AddSeriesDates { event_id, query, body }: AddSeriesDates,
     ) -> Answer<SeriesResult> {
-        Job::new(self, call, event_id).add_dates(body, query.inherit.unwrap_or(true)).await
+        Job::new(self, call, event_id).add_performances(body, query.inherit.unwrap_or(true)).await
     }
 
     async fn change_performances(
@@ -96,12 +96,12 @@ impl EventAdmin {
     }
 }
 
-/// The state of one request.
+/// One request to change a series or copy an event.
 struct Job<'a> {
     admin: &'a EventAdmin,
     call: &'a Call,
     /// The event in the path.
-    event_id: u64,
+    event_id: SaleId,
     key: IdempotencyKey,
     /// Whether a copy outside the series is to admit only invited partners, if the request says so.
     invited_only: Option<bool>,
@@ -109,7 +109,7 @@ struct Job<'a> {
 }
 
 impl<'a> Job<'a> {
-    fn new(admin: &'a EventAdmin, call: &'a Call, event_id: u64) -> Job<'a> {
+    fn new(admin: &'a EventAdmin, call: &'a Call, event_id: SaleId) -> Job<'a> {
         Job { admin, call, event_id, key: call.key, invited_only: None, deadline: Instant::now() + WORK_LIMIT }
     }
 
@@ -131,7 +131,7 @@ impl<'a> Job<'a> {
         Ok(result(series_id, rows, Vec::new()))
     }
 
-    async fn change_event(&self, event_id: u64, change: ChangeEvent) -> Answer<()> {
+    async fn change_event(&self, event_id: SaleId, change: ChangeEvent) -> Answer<()> {
         let (key, body) = (self.admin.make_key()?, encode(&change)?);
         let local = self.admin.change(&self.call.caller, event_id, key, change.into_change()?);
         if let Err(refusal) = local.boxed().await {

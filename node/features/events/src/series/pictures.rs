@@ -1,4 +1,4 @@
-//! Pins the pictures of a series in the cluster map, so that they are not freed while all its dates override them.
+//! Pins the pictures of a series in the cluster map, so that they are kept even if no performance shows them.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +40,7 @@ impl EventAdmin {
         for _ in 0..ATTEMPTS {
             let stored = self.node.query_organiser(organiser, &GetSeries { series }).await?;
             let map = self.node.map();
-            // Some dates may have been transferred to another organiser, which has its own details.
+            // Some performances may have been transferred to another organiser, which has its own details.
             let mut ids = map.pinned_uploads(series);
             ids.retain(|id| map.upload_entry(id).is_some_and(|it| it.organiser != organiser));
             ids.extend(pictures(&stored.unwrap_or_default().details.values));

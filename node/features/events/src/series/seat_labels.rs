@@ -6,7 +6,7 @@ use onsale_api::call::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{SeatList, Span};
 use onsale_api::series::edits::EventEdit;
-use onsale_core::ids::SeatRef;
+use onsale_core::ids::{SaleId, SeatRef};
 use onsale_proto::channel::v1::SeatMap;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +27,7 @@ pub(super) struct SeatLabels(BTreeMap<String, BTreeMap<String, RowSeats>>);
 
 impl EventAdmin {
     /// Looks up the indices in a task in the plan of the event for which it was written.
-    pub(super) async fn seat_labels(&self, event_id: u64, task: &SeriesTask) -> Answer<SeatLabels> {
+    pub(super) async fn seat_labels(&self, event_id: SaleId, task: &SeriesTask) -> Answer<SeatLabels> {
         let mut listed = SeatList { seats: Vec::new(), names: Vec::new(), purpose: None };
         if let SeriesTask::Edit(request) = task {
             for edit in &request.edits {
@@ -68,15 +68,13 @@ impl SeatLabels {
         let indices =
             spans.iter().flat_map(|it| (it.seat..it.seat.saturating_add(it.count)).map(move |seat| (it.section, seat)));
         let found = indices.map(|index| {
-            let label = wanted
-                .get(&index)
-                .ok_or_else(|| Problem::bad_request(format!("seats: the plan has no seat {}:{}", index.0, index.1)))?;
+            let (section, seat) = index;
+            let unknown = || Problem::bad_request(format!("seats: the plan has no seat {section}:{seat}"));
+            let label = wanted.get(&index).ok_or_else(unknown)?;
             let (section, seat) = match own.get(label).map(Vec::as_slice) {
                 Some([only]) => *only,
                 Some(several) if several.contains(&index) => index,
-                _ => {
-                    return Err(Problem::bad_request(onsale_units::message!("series.seat", label.join("/"))));
-                }
+                _ => return Err(Problem::bad_request(onsale_units::message!("series.seat", label.join("/")))),
             };
             Ok(Span { section, seat, count: 1 })
         });

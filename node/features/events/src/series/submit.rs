@@ -29,7 +29,7 @@ use crate::EventAdmin;
 const WAIT_MAX: Duration = Duration::from_secs(15);
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a request waits for a command that the next change of the series would make up for.
+/// How long a request waits for a command whose failure does not fail the request.
 const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 const MIGRATION_PAUSE: Duration = Duration::from_secs(1);
 
@@ -38,7 +38,7 @@ impl EventAdmin {
     pub(crate) async fn change_series(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         task: SeriesTask,
     ) -> Answer<(u64, Vec<PerformanceResult>)> {
@@ -61,7 +61,7 @@ impl EventAdmin {
             requester: Requester::deferred(&self.node),
         };
         let encoded = Arc::new(serde_json::to_vec(&request).map_err(internal)?);
-        let selected = BTreeSet::from_iter(events.iter().map(|it| SaleId(it.event_id)));
+        let selected = BTreeSet::from_iter(events.iter().map(|it| it.event_id));
         // There are several only if an operator has handed a performance over.
         let organisers = BTreeSet::from_iter(events.iter().map(|it| it.organiser.clone()));
         let mut reports = Reports::new();
@@ -78,14 +78,15 @@ impl EventAdmin {
             reports.extend(change.selected.iter().map(|date| (*date, None)));
             let submit = Box::pin(self.submit_series_change(organiser, key, change));
             if may_be_refused {
-                // Every date may still refuse this. Those that accept it record the author themselves.
+                // Every performance may still refuse this. Those that accept it record the author themselves.
                 author::scope(None, submit).await?;
             } else {
                 submit.await?;
             }
         }
-        let (mut waiting, mut heard_at) = (reports.len(), Instant::now());
-        while waiting > 0 && Instant::now() < deadline.min(heard_at + SILENCE_MAX) {
+        // Poll until every performance has reported, or the reports stop coming.
+        let (mut waiting, mut last_report_at) = (reports.len(), Instant::now());
+        while waiting > 0 && Instant::now() < deadline.min(last_report_at + SILENCE_MAX) {
             sleep(POLL_INTERVAL).await;
             for organiser in &organisers {
                 // The change is committed, so a failed read must not be reported as a refusal.
@@ -94,13 +95,13 @@ impl EventAdmin {
             }
             let remaining = reports.values().filter(|it| it.is_none()).count();
             if remaining < waiting {
-                (waiting, heard_at) = (remaining, Instant::now());
+                (waiting, last_report_at) = (remaining, Instant::now());
             }
         }
         let rows = events.into_iter().map(|event| {
-            let result = match reports.get(&SaleId(event.event_id)) {
+            let result = match reports.get(&event.event_id) {
                 Some(Some(report)) => read_report(report),
-                Some(None) if heard_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
+                Some(None) if last_report_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
                 Some(None) => failed(Problem::new(Reason::UnknownOutcome, onsale_units::message!("setup.unreached"))),
                 None => failed(creation_unfinished(event.event_id)),
             };
@@ -115,7 +116,7 @@ impl EventAdmin {
         Ok((series, rows))
     }
 
-    /// Adds an outcome that no date's command records to the cluster's audit log.
+    /// Adds an outcome that no performance's command records to the cluster's audit log.
     async fn record_series_outcome(&self, refusal: Option<&Problem>, is_unfinished: bool) {
         let Some(Ok(record)) = self.node.principal().map(Byline::decode) else { return };
         let author = Author::new(&Byline {
@@ -130,14 +131,14 @@ impl EventAdmin {
         }
     }
 
-    /// Tells the organiser about new dates. They sell without it, so this may fail.
+    /// Tells the organiser about new performances. They sell without it, so this may fail.
     pub(crate) async fn join_series(&self, organiser: &str, series: u64) {
         let _ = timeout(OPTIONAL_WAIT, self.register_series(organiser, series)).await;
     }
 
-    /// Tells the organiser about a deleted date. If this fails, it finds out with its next message.
+    /// Tells the organiser about a deleted performance. If this fails, it finds out with its next message.
     pub(crate) async fn leave_series(&self, organiser: &str, date: SaleId) {
-        let leave = self.node.run_for_organiser(organiser, IdempotencyKey(0), Service::LeaveSeries { date });
+        let leave = self.node.run_for_organiser(organiser, IdempotencyKey::NONE, Service::LeaveSeries { date });
         let _ = timeout(OPTIONAL_WAIT, leave).await;
     }
 
@@ -145,7 +146,7 @@ impl EventAdmin {
         let stored = self.node.query_organiser(organiser, &GetSeries { series }).await?;
         let change = Box::new(self.empty_change(organiser, series));
         if !change.dates.is_subset(&stored.unwrap_or_default().dates) {
-            self.submit_series_change(organiser, IdempotencyKey(0), change).await?;
+            self.submit_series_change(organiser, IdempotencyKey::NONE, change).await?;
         }
         Ok(())
     }

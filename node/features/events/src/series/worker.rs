@@ -15,7 +15,7 @@ use onsale_api::stored_policy::convert_text;
 use onsale_auth::role::{Role, Roles};
 use onsale_cluster::author;
 use onsale_cluster::author::Author;
-use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::SaleId;
 use onsale_domain::administration::series::inbox::SeriesUpdate;
 use onsale_engine::performance::Performance;
 use onsale_log::v1::Byline;
@@ -28,7 +28,7 @@ use tokio::sync::Semaphore;
 
 use super::edits::SeriesTask;
 use super::seat_labels::SeatLabels;
-use crate::EventAdmin;
+use crate::{EventAdmin, timed_key};
 
 /// How many performances a node changes at a time.
 const CONCURRENCY: usize = 8;
@@ -39,14 +39,14 @@ const SAME_KEY_MS: u64 = 60_000;
 /// How long an edit that waits for the root group may delay later ones.
 const BLOCKING_MS_MAX: u64 = 30_000;
 
-/// The request in an edit.
+/// A request to change a series, as it is stored in the update that each performance receives.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Request {
     pub task: SeriesTask,
     #[serde(default)]
     pub seat_labels: SeatLabels,
     /// The event in the path, and its start at the time.
-    pub written_for: (u64, Option<i64>),
+    pub written_for: (SaleId, Option<i64>),
     /// The caller's roles, organiser and audit record.
     pub roles: Vec<String>,
     pub organiser: Option<String>,
@@ -74,7 +74,7 @@ impl Report {
         Report { result, messages }
     }
 
-    /// Returns the result, whose messages have their IDs again.
+    /// Restores the IDs of the result's messages.
     pub fn into_result(self) -> PerformanceResult {
         let Report { mut result, messages } = self;
         let ids = Vec::from_iter(messages.into_iter().map(|(text, (id, arguments))| MessageId { id, arguments, text }));
@@ -119,19 +119,20 @@ impl SeriesEditor for Worker {
         Request::of(update).is_none_or(|it| matches!(it.task, SeriesTask::Describe(_)))
     }
 
-    async fn apply(&self, SaleId(event_id): SaleId, update: SeriesUpdate) -> Option<Vec<u8>> {
+    async fn apply(&self, event_id: SaleId, update: SeriesUpdate) -> Option<Vec<u8>> {
         let _permit = self.permits.acquire().await.ok()?;
         let admin = self.admin.upgrade()?;
         // Wait if this node's map does not have the event yet, or the node no longer leads it.
         admin.node.fresh_replica(event_id).await.ok()?;
         let request = Request::of(&update);
         let record = request.as_ref().and_then(|it| Byline::decode(it.author.as_deref()?).ok());
-        let author = record.map(|record| Author::new(&Byline { event_id, ..record }));
+        let author = record.map(|record| Author::new(&Byline { event_id: event_id.0, ..record }));
         let requester = request.as_ref().and_then(|it| it.requester.clone());
         let work = Box::pin(admin.apply_update(event_id, &update, request));
         let mut result = PerformanceResult::default();
         match author::scope(author, Requester::scope(requester, work)).await {
             Ok(done) => (result.outcome, result.notes) = done,
+            // A lasting error is reported. Any other returns `None`, unless later edits are waiting.
             Err(Refusal::Problem(problem)) if problem.status < 502 && !problem.is_transient() => {
                 (result.outcome, result.error) = (Failed, Some(problem));
             }
@@ -150,7 +151,7 @@ impl SeriesEditor for Worker {
 
 impl EventAdmin {
     /// Returns whether a failing edit has to be given up. One that brings new details never is.
-    async fn blocks_later_edits(&self, event_id: u64, update: &SeriesUpdate) -> bool {
+    async fn blocks_later_edits(&self, event_id: SaleId, update: &SeriesUpdate) -> bool {
         let Some(edit) = &update.edit else { return false };
         let version = edit.version;
         let has_later = self.node.query(event_id, move |sale, _| {
@@ -170,11 +171,11 @@ impl EventAdmin {
 
     async fn apply_update(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         update: &SeriesUpdate,
         request: Option<Request>,
     ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
-        if SaleId::of_organiser(&self.node.event_entry(event_id)?.organiser, 0) != update.organiser {
+        if SaleId::of_organiser(&self.organiser_of(event_id)?) != update.organiser {
             return Err(Problem::new(Reason::Forbidden, "this performance now belongs to another organiser").into());
         }
         let roles = Roles::new(request.iter().flat_map(|it| &it.roles).filter_map(|it| Role::read(it)));
@@ -208,7 +209,7 @@ impl EventAdmin {
                 let at_ms = sent.version + age_ms / SAME_KEY_MS * SAME_KEY_MS;
                 for (number, edit) in edits.of(event_id).into_iter().enumerate() {
                     let nonce = sent.id as u64 ^ number as u64;
-                    let key = IdempotencyKey(u128::from(at_ms) << 80 | u128::from(nonce));
+                    let key = timed_key(at_ms, nonce);
                     let mut edit = edit.parse()?;
                     if let EventEdit::Terms(terms) = &mut edit
                         && let Some(policy) = &mut terms.policy
@@ -234,7 +235,7 @@ impl EventAdmin {
     async fn inherit_details(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         update: &SeriesUpdate,
         request: &DescribeSeries,
     ) -> Answer<(bool, Vec<Message>)> {
@@ -255,7 +256,7 @@ impl EventAdmin {
         if let Some(listing) = listing {
             self.put_listing(listing).await?;
         }
-        let member = self.node.map().series.get(&event_id).cloned();
+        let member = self.node.map().series.get(&event_id.0).cloned();
         if let Some(mut member) = member
             && member.creation_key.is_empty()
             && member.details_version < update.details.version

@@ -1,4 +1,5 @@
-//! Gives each organiser that has shared offers the list of its events, as they are created, deleted or handed over.
+//! Keeps an organiser's list of events up to date while it has offers (shared promo codes), and waits for the events
+//! to confirm them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,25 +28,25 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 impl EventAdmin {
     /// Returns an event's organiser and series. An event outside a series has the ID that its series would get.
-    pub(super) fn offer_scope(&self, event_id: u64) -> Answer<(String, u64)> {
-        let series = self.node.map().series_of(event_id).unwrap_or(event_id);
-        Ok((self.node.event_entry(event_id)?.organiser, series))
+    pub(super) fn offer_scope(&self, event_id: SaleId) -> Answer<(String, u64)> {
+        let series = self.node.map().series_of(event_id.0).unwrap_or(event_id.0);
+        Ok((self.organiser_of(event_id)?, series))
     }
 
     /// Waits until an event knows the offers that cover it. Until then, it must not get a price list with codes.
-    pub(crate) async fn join_offers(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn join_offers(&self, event_id: SaleId) -> Answer<()> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let (client, query) = (self.node.organiser_client(), covering(series));
         let overview = client.query(&organiser, &query, Freshness::PreferLatest).await.map_err(unavailable)?;
-        if has_confirmed(&overview, SaleId(event_id), series) {
+        if has_confirmed(&overview, event_id, series) {
             return Ok(());
         }
         self.require_created(event_id).await?;
-        self.await_offers(event_id, Some(SaleId(event_id))).await
+        self.await_offers(event_id, Some(event_id)).await
     }
 
     /// Waits until the offers that cover an event are confirmed by all their events, or `only` by one.
-    pub(super) async fn await_offers(&self, event_id: u64, only: Option<SaleId>) -> Answer<()> {
+    pub(super) async fn await_offers(&self, event_id: SaleId, only: Option<SaleId>) -> Answer<()> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             let (organiser, series) = self.offer_scope(event_id)?;
@@ -56,13 +57,13 @@ impl EventAdmin {
             };
             let Some(missing) = missing else { return Ok(()) };
             self.update_offer_events(&organiser, &overview).await?;
-            pause(deadline, missing.0).await?;
+            pause(deadline, missing).await?;
         }
     }
 
-    pub(super) async fn await_offer_end(&self, event_id: u64, offer: Serial) -> Answer<()> {
+    pub(super) async fn await_offer_end(&self, event_id: SaleId, offer: Serial) -> Answer<()> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        while self.node.query(event_id, move |sale, _| sale.shared_offers().any(|it| it.1 == offer)).await? {
+        while self.node.query(event_id, move |sale, _| sale.shared_offers().any(|(_, id, _)| id == offer)).await? {
             pause(deadline, event_id).await?;
         }
         Ok(())
@@ -77,7 +78,7 @@ impl EventAdmin {
         if known.events.as_deref() != Some(&events) {
             let id = self.node.ensure_organiser(organiser).await?;
             let list = Service::ListOfferEvents { map_version: map.version, events };
-            author::scope(None, self.node.run_for_actor(id.0, IdempotencyKey(0), list)).await?;
+            author::scope(None, self.node.run_for_actor(id, IdempotencyKey::NONE, list)).await?;
         }
         Ok(())
     }
@@ -114,7 +115,7 @@ fn has_confirmed(overview: &Overview, event: SaleId, series: u64) -> bool {
     overview.offers.iter().all(|it| is_listed && !it.unconfirmed.contains(&event))
 }
 
-async fn pause(deadline: Instant, event_id: u64) -> Result<(), Problem> {
+async fn pause(deadline: Instant, event_id: SaleId) -> Result<(), Problem> {
     if Instant::now() >= deadline {
         return Err(Problem::new(Reason::Busy, onsale_units::message!("shared.waiting", event_id)));
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use onsale_api::call::Answer;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::price::List;
 use onsale_core::promo_codes::Target;
 use onsale_core::promo_codes::shared::Terms;
@@ -14,11 +14,11 @@ use onsale_units::{Message, message};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ALL_OFFERS, conflict, limits};
-use crate::EventAdmin;
+use crate::{EventAdmin, timed_key};
 
 impl EventAdmin {
-    /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
-    pub(crate) async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<Message>> {
+    /// Shares the single-use codes of a price list with the event's series, before it is copied. Returns warnings.
+    pub(crate) async fn share_single_use_codes(&self, event_id: SaleId, list: &List) -> Answer<Vec<Message>> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let targets = list.single_use_targets();
         let wanted = Vec::from_iter(targets.filter_map(|it| Terms::from_list(list, it, Some(series))));
@@ -32,8 +32,8 @@ impl EventAdmin {
     }
 
     /// Shares the single-use codes that an event already has with its series, if it is in one. Returns warnings.
-    pub(crate) async fn share_saved_codes(&self, event_id: u64) -> Answer<Vec<Message>> {
-        if self.node.map().series_of(event_id).is_none() {
+    pub(crate) async fn share_saved_codes(&self, event_id: SaleId) -> Answer<Vec<Message>> {
+        if self.node.map().series_of(event_id.0).is_none() {
             return Ok(Vec::new());
         }
         let prices = self.current_prices(event_id).await?;
@@ -46,7 +46,7 @@ impl EventAdmin {
     }
 
     /// Returns the terms of an event's series that are stricter than its price list. A copy would lose them.
-    pub(crate) async fn series_limits(&self, event_id: u64) -> Answer<Vec<Terms>> {
+    pub(crate) async fn series_limits(&self, event_id: SaleId) -> Answer<Vec<Terms>> {
         let read = self.node.query(event_id, |sale, _| {
             Vec::from_iter(sale.shared_offers().filter_map(|(.., terms)| {
                 let (_, prices) = sale.price_list()?;
@@ -60,7 +60,7 @@ impl EventAdmin {
     }
 
     /// Returns the rules and ticket types whose listed single-use codes would work once more in a copy.
-    pub(crate) async fn reusable_codes(&self, event_id: u64) -> Answer<Vec<Target>> {
+    pub(crate) async fn reusable_codes(&self, event_id: SaleId) -> Answer<Vec<Target>> {
         let read = self.node.query(event_id, |sale, _| {
             let Some((_, prices)) = sale.price_list() else { return Vec::new() };
             let mut targets = BTreeSet::from_iter(prices.list.single_use_targets());
@@ -79,8 +79,8 @@ impl EventAdmin {
         read.await
     }
 
-    /// Gives a copy an offer of its own, which also covers the dates that are added to it.
-    pub(crate) async fn copy_offer(&self, copy_id: u64, mut terms: Terms) -> Answer<()> {
+    /// Gives a copy an offer of its own, which also covers the performances that are added to it.
+    pub(crate) async fn copy_offer(&self, copy_id: SaleId, mut terms: Terms) -> Answer<()> {
         let (organiser, series) = self.offer_scope(copy_id)?;
         terms.series = Some(series);
         self.ensure_offer(&organiser, &terms).await?;
@@ -88,11 +88,11 @@ impl EventAdmin {
     }
 
     /// Refuses a change of organiser after which used codes would work again. Returns warnings about other limits.
-    pub(crate) async fn check_transfer(&self, event_id: u64) -> Answer<Vec<Message>> {
+    pub(crate) async fn check_transfer(&self, event_id: SaleId) -> Answer<Vec<Message>> {
         let test_mode = self.node.event_entry(event_id)?.test_mode;
         let mut warnings = Vec::new();
         for offer in self.offers_with_members(event_id).await? {
-            if offer.members.iter().any(|it| it.event.0 == event_id && it.is_offered) {
+            if offer.members.iter().any(|it| it.event == event_id && it.is_offered) {
                 let name = &offer.terms.target.id;
                 if has_used_codes(&offer, test_mode) {
                     return Err(conflict(message!("shared.organiser", name)).into());
@@ -104,7 +104,7 @@ impl EventAdmin {
     }
 
     /// Refuses to end or narrow an offer if used codes would work again.
-    pub(super) async fn check_unused(&self, event_id: u64, id: Serial) -> Answer<()> {
+    pub(super) async fn check_unused(&self, event_id: SaleId, id: Serial) -> Answer<()> {
         let test_mode = self.node.event_entry(event_id)?.test_mode;
         let offers = self.offers_with_members(event_id).await?;
         match offers.iter().find(|it| it.id == id && has_used_codes(it, test_mode)) {
@@ -113,7 +113,7 @@ impl EventAdmin {
         }
     }
 
-    pub(super) async fn offers_with_members(&self, event_id: u64) -> Answer<Vec<OfferSummary>> {
+    pub(super) async fn offers_with_members(&self, event_id: SaleId) -> Answer<Vec<OfferSummary>> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let query = ListOffers { series: Some(series), with_members: true };
         Ok(self.node.query_organiser(&organiser, &query).await?.offers)
@@ -129,7 +129,7 @@ impl EventAdmin {
         self.update_offer_events(organiser, &overview).await?;
         let key = self.offer_key(terms);
         let share = Service::ShareOffer { offer: None, terms: terms.clone() };
-        // Another date of the series may have created it meanwhile.
+        // Another performance of the series may have created it meanwhile.
         if let Err(refusal) = self.node.run_for_organiser(organiser, key, share).await
             && !exists(&self.node.query_organiser(organiser, &ALL_OFFERS).await?)
         {
@@ -138,10 +138,9 @@ impl EventAdmin {
         Ok(true)
     }
 
-    /// Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
+    /// Each attempt compares states afresh, so it has its own key.
     pub(super) fn offer_key(&self, terms: &Terms) -> IdempotencyKey {
-        let hash = xxh3_64(format!("{terms:?}").as_bytes());
-        IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(hash))
+        timed_key(self.node.confirmed_ms(), xxh3_64(format!("{terms:?}").as_bytes()))
     }
 }
 

@@ -1,6 +1,7 @@
-//! Carries a limit that is changed in a price list over to the shared offer that has the same one.
+//! When a saved price list changes a promo code's limit, changes the limit that is shared between events to match.
 
 use onsale_api::call::Answer;
+use onsale_core::ids::SaleId;
 use onsale_core::price::List;
 use onsale_core::promo_codes::shared::Terms;
 use onsale_domain::command::Service;
@@ -13,7 +14,7 @@ impl EventAdmin {
     /// Changes the shared limits that equal those of the event's present list to those of `new`. Returns notes.
     ///
     /// Call this before storing `new`, because a retry would afterwards find no difference.
-    pub(crate) async fn follow_saved_limits(&self, event_id: u64, new: &List) -> Answer<Vec<Message>> {
+    pub(crate) async fn follow_saved_limits(&self, event_id: SaleId, new: &List) -> Answer<Vec<Message>> {
         let read = self.node.query(event_id, |sale, _| {
             let offers = Vec::from_iter(sale.shared_offers().map(|(_, id, terms)| (id, terms.target.clone())));
             (offers, sale.price_list().map(|(_, it)| it))

@@ -8,6 +8,7 @@ use futures::future::{BoxFuture, join_all};
 use onsale_api::call::Caller;
 use onsale_api::responses::Matter;
 use onsale_auth::role::Right;
+use onsale_core::ids::SaleId;
 use onsale_domain::customers::mailings::ListPaused;
 use tokio::time::timeout;
 
@@ -33,23 +34,23 @@ impl MessageAdmin {
         let Ok(Ok(paused)) = timeout(TIMEOUT, self.node.query_organiser(&organiser, &ListPaused)).await else {
             return Vec::new();
         };
-        let (map, mut matters) = (self.node.map(), BTreeMap::new());
-        for id in paused {
+        let (map, mut issues) = (self.node.map(), BTreeMap::new());
+        for event_id in paused {
             // An issue needs an event, so a campaign is listed under the newest one.
-            let named = id.and_then(|id| map.sales.get(&id.0));
+            let named = event_id.and_then(|id| map.sales.get(&id.0));
             let mut events = named.into_iter().chain(map.sales.values().rev());
             if let Some(event) = events.find(|it| it.organiser == organiser) {
-                let what = if id.is_some() { "messages_paused" } else { "campaigns_paused" };
-                let matter = matters.entry((what, event.sale_id)).or_insert_with(|| Matter {
-                    what,
+                let kind = if event_id.is_some() { "messages_paused" } else { "campaigns_paused" };
+                let issue = issues.entry((kind, event.sale_id)).or_insert_with(|| Matter {
+                    what: kind,
                     count: 0,
-                    event_id: event.sale_id,
+                    event_id: SaleId(event.sale_id),
                     name: event.name.clone(),
                     starts_at: self.node.view(event).starts_at_local,
                 });
-                matter.count += 1;
+                issue.count += 1;
             }
         }
-        matters.into_values().collect()
+        issues.into_values().collect()
     }
 }

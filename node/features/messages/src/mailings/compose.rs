@@ -1,4 +1,4 @@
-//! Writes a mailing's email to one recipient. What readers of one language and date share is prepared once.
+//! Writes a mailing's email to one recipient. The layout is prepared once for each language and visit.
 
 use std::collections::BTreeMap;
 
@@ -18,9 +18,10 @@ use serde_json::json;
 use super::recipients::Recipient;
 use super::template;
 
+/// The event and start time that an email is about. A campaign has none.
 type Visit = Option<(SaleId, Option<u64>)>;
 
-/// It lasts for one window, so that a changed profile or date reaches the remaining recipients.
+/// The sender makes a new one for each window, so that a changed profile or date reaches the remaining recipients.
 pub(crate) struct Composer<'a> {
     node: &'a LocalNode,
     content: &'a Content,
@@ -54,7 +55,7 @@ impl<'a> Composer<'a> {
             source: format!("/v1/mailings/{}", id_text(self.content.id)),
             at_ms: self.node.now_ms(),
             data: match to.visit {
-                Some((event, _)) => json!({ "name": to.person.name, "event_id": event.0 }),
+                Some((event, _)) => json!({ "name": to.person.name, "event_id": event }),
                 None => json!({ "name": to.person.name, "unsubscribe_url": to.unsubscribe_url }),
             },
             notice: Some(self.notice(to)),
@@ -99,7 +100,7 @@ fn closest<'t>(texts: &'t [Text], language: &str) -> Option<&'t Text> {
     })
 }
 
-/// Returns a reminder without a recipient.
+/// Returns a notice without a recipient. Its text is the standard reminder, which a mailing's own text replaces.
 fn layout(node: &LocalNode, profile: &Profile, tag: &str, visit: Visit) -> Notice {
     let (map, languages) = (node.map(), &node.dispatcher().resources().languages);
     let language = languages.find(tag);
@@ -111,7 +112,7 @@ fn layout(node: &LocalNode, profile: &Profile, tag: &str, visit: Visit) -> Notic
         ..Details::default()
     };
     if let Some((id, starts_ms)) = visit
-        && let Some(performance) = Performance::in_map(&map, id.0)
+        && let Some(performance) = Performance::in_map(&map, id)
     {
         event.push_str(performance.title(tag));
         details.venue = performance.translate(&performance.venue, tag).to_owned();

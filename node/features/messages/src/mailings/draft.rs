@@ -5,13 +5,11 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::mailings::{MailingAudience, MailingText, NewMailing};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
-use onsale_core::ids::SaleId;
 use onsale_domain::customers::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
 use onsale_engine::profile::Profile;
 use onsale_units::message;
 
-use super::template;
-use super::template::NAMES;
+use super::template::{self, NAMES};
 use crate::MessageAdmin;
 
 const TEXTS_MAX: usize = 20;
@@ -21,7 +19,7 @@ const AHEAD_MS_MAX: u64 = 731 * 86_400_000;
 const LATE_MS_MAX: u64 = 300_000;
 
 impl MessageAdmin {
-    /// Returns the organiser and the content, whose time is 0 for now.
+    /// Returns the organiser and the content, whose `send_at_ms` is 0 if it is to be sent at once.
     pub(super) async fn check_mailing(
         &self,
         caller: &Caller,
@@ -67,15 +65,14 @@ impl MessageAdmin {
                     return Err(Problem::bad_request(format!("section: must be below {sections}")).into());
                 }
                 if let Some(typed) = &mut filter.ticket_type {
-                    let types = prices.iter().flat_map(|it| &it.1.list.types);
-                    let found = types
-                        .filter(|it| it.id.to_lowercase() == typed.to_lowercase())
-                        .min_by_key(|it| it.id != *typed);
+                    let types = prices.iter().flat_map(|(_, prices)| &prices.list.types);
+                    let similar = types.filter(|it| it.id.to_lowercase() == typed.to_lowercase());
+                    let found = similar.min_by_key(|it| it.id != *typed);
                     let unknown = "ticket_type: is not in the event's price list. Give the ID of one of its types";
                     *typed = found.ok_or_else(|| Problem::bad_request(unknown))?.id.clone();
                 }
-                let series = self.node.map().series_of(event).filter(|_| wanted.whole_series);
-                Ok(Audience::Holders { event: SaleId(event), series, filter })
+                let series = self.node.map().series_of(event.0).filter(|_| wanted.whole_series);
+                Ok(Audience::Holders { event, series, filter })
             }
             _ => {
                 let reason =

@@ -1,4 +1,5 @@
-//! Lists and reads the people of a mailing's audience, as they are now.
+//! Lists and reads the people of a mailing's audience, as they are now. Each has a `Key`, a hash of their address, and
+//! a *route*: the destination that emails them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -41,9 +42,9 @@ pub struct Recipient {
     pub route: Arc<Destination>,
 }
 
-/// One contact for each key, with the destination that emails it.
 type Routed = BTreeMap<Key, (FoundHolder, Arc<Destination>)>;
 
+/// `None` for a contact that cannot be decrypted.
 type People = BTreeMap<Key, Option<Recipient>>;
 
 impl Recipient {
@@ -63,7 +64,7 @@ impl<'a> Recipients<'a> {
     pub async fn count(self) -> Answer<(u32, Recipient)> {
         let sample = self.sample().await?;
         if let Audience::Subscribers { tag } = self.audience {
-            let tag = tag.as_ref().map(|it| it.0);
+            let tag = tag.as_ref().map(|(id, _)| *id);
             return Ok((self.admin.customers.count_subscribers(self.organiser, tag).await?, sample));
         }
         let (mut count, mut from) = (0, Some(0));
@@ -74,11 +75,11 @@ impl<'a> Recipients<'a> {
         Ok((count, sample))
     }
 
-    /// Returns a recipient without personal data, who has the date of a real one.
+    /// Returns a recipient without personal data, with the first real recipient's event and start.
     pub async fn sample(self) -> Answer<Recipient> {
         let (mut visit, mut unsubscribe_url, mut route) = (None, String::new(), self.default_route());
         if let Audience::Holders { event, filter, .. } = self.audience {
-            let starts_ms = self.admin.node.event_entry(event.0)?.starts_at_ms;
+            let starts_ms = self.admin.node.event_entry(*event)?.starts_at_ms;
             visit = Some((*event, (starts_ms > 0).then_some(starts_ms as u64)));
             let mut next = Some(0);
             while let Some(from) = next {
@@ -106,7 +107,7 @@ impl<'a> Recipients<'a> {
                     Ok((found.into_keys().collect(), next))
                 }
                 Audience::Subscribers { tag } => {
-                    let (tag, after) = (tag.as_ref().map(|it| it.0), from.checked_sub(1));
+                    let (tag, after) = (tag.as_ref().map(|(id, _)| *id), from.checked_sub(1));
                     let (found, last) =
                         self.admin.customers.subscribers(self.organiser, tag, after, SUBSCRIBERS_PER_PAGE).await?;
                     Ok((found.iter().map(|it| it.key).collect(), last.and_then(|it| it.checked_add(1))))
@@ -115,7 +116,7 @@ impl<'a> Recipients<'a> {
         })
     }
 
-    /// Reads those who are still in the audience. A contact that cannot be decrypted is `None`.
+    /// Reads those who are still in the audience.
     pub fn read(self, keys: Vec<Key>) -> BoxFuture<'a, Answer<People>> {
         Box::pin(async move {
             let mut all = BTreeMap::new();
@@ -163,8 +164,7 @@ impl<'a> Recipients<'a> {
     pub fn refresh(self) -> BoxFuture<'a, Result<(), Problem>> {
         Box::pin(async move {
             let (client, events) = (self.admin.customers.customer_client()?, self.events());
-            client.refresh_events(self.organiser, events).await.map_err(unavailable)?;
-            Ok(())
+            client.refresh_events(self.organiser, events).await.map(drop).map_err(unavailable)
         })
     }
 
@@ -205,19 +205,17 @@ impl<'a> Recipients<'a> {
     /// Leaves out the buyers to whom the event sends no emails, such as those of a partner that sends its own.
     fn route(self, all: Vec<FoundHolder>) -> Result<Routed, Problem> {
         let (map, default, mut routed) = (self.admin.node.map(), self.default_route(), Routed::new());
+        let dispatcher = self.admin.node.dispatcher();
         let start = |it: &FoundHolder| it.holder.starts_ms.unwrap_or(u64::MAX);
         for found in all {
             let route = match &found.destinations {
                 None => Some(default.clone()?),
-                Some(listed) => self
-                    .admin
-                    .node
-                    .dispatcher()
-                    .listed_route(&map, self.organiser, listed, found.holder.partner)
-                    .map_err(conflict)?,
+                Some(listed) => {
+                    dispatcher.listed_route(&map, self.organiser, listed, found.holder.partner).map_err(conflict)?
+                }
             };
             if let Some(route) = route
-                && routed.get(&found.key).is_none_or(|it| start(&found) <= start(&it.0))
+                && routed.get(&found.key).is_none_or(|(other, _)| start(&found) <= start(other))
             {
                 routed.insert(found.key, (found, route));
             }
@@ -227,10 +225,10 @@ impl<'a> Recipients<'a> {
 
     fn decrypt(self, found: &FoundHolder) -> Result<Person, Problem> {
         let (router, holder) = (self.admin.node.router(), &found.holder);
-        let decryptor = onsale_engine::privacy::Decryptor::unmasked(router.master_file(), found.event.0);
+        let decryptor = onsale_engine::privacy::Decryptor::unmasked(router.master_file(), found.event);
         let mut person = decryptor.decrypt(holder.envelope.as_ref()).map_err(Problem::rejected)?;
         let target = LinkTarget {
-            event_id: found.event.0,
+            event_id: found.event,
             order_id: Some(holder.order.0.to_be_bytes()),
             email_changes: holder.email_changes,
             gift_place: holder.gift.map(|place| u32::from(place) + 1),

@@ -1,6 +1,6 @@
-//! Creates a mailing when a start in an event that this node leads is due for its reminder.
+//! Creates the mailing that reminds ticket holders of an event or time slot, for the events that this node leads.
 //!
-//! Nothing is scheduled ahead, so a reminder follows a new date. The organiser ignores a start that it has had.
+//! Nothing is scheduled ahead, so a reminder follows a new date. The organiser ignores a repeated start time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -30,8 +30,8 @@ const STARTS_MAX: usize = 4_000;
 
 #[derive(Default)]
 struct Seen {
-    entries: Option<u64>,
-    starts_ms: BTreeSet<u64>,
+    applied_entries: Option<u64>,
+    reminded_starts_ms: BTreeSet<u64>,
 }
 
 pub async fn run(node: Arc<LocalNode>) {
@@ -47,24 +47,24 @@ pub async fn run(node: Arc<LocalNode>) {
         }
         let scope = Scope::led(&node.parts.cluster);
         for (sale, mut seen) in sweep.next_round(&node.router().sales, scope) {
-            let id = sale.id().0;
-            let Some((entry, replica)) = map.sales.get(&id).zip(led_replica(&node, id)) else {
+            let id = sale.id();
+            let Some((entry, replica)) = map.sales.get(&id.0).zip(led_replica(&node, id)) else {
                 // The map may lag behind an event's creation or move, or a takeover.
-                sweep.put(&sale, Seen::default(), sale.id().is_organiser());
+                sweep.put(&sale, Seen::default(), id.is_organiser());
                 continue;
             };
             let entries = replica.applied_entries();
-            if (seen.entries.replace(entries) != Some(entries) || is_full_round)
+            if (seen.applied_entries.replace(entries) != Some(entries) || is_full_round)
                 && let Ok(Some(starts_ms)) = timeout(TIMEOUT, remind(&node, &entry.organiser, &replica, &seen)).await
             {
-                seen.starts_ms = starts_ms;
+                seen.reminded_starts_ms = starts_ms;
             }
             sweep.put(&sale, seen, true);
         }
     }
 }
 
-/// Returns the due starts, if it has given new ones to the organiser.
+/// Creates a mailing for the start times that have newly become due. If it did, returns all due ones.
 async fn remind(node: &LocalNode, organiser: &str, replica: &SaleHandle, seen: &Seen) -> Option<BTreeSet<u64>> {
     let read = |sale: &Sale, now_ms: u64| {
         let before_ms =
@@ -73,7 +73,7 @@ async fn remind(node: &LocalNode, organiser: &str, replica: &SaleHandle, seen: &
     };
     let (before_ms, due, listed) = replica.read_or_cached(read, |_: &ArchiveSummary| Some(None)).await.ok()??;
     let due = BTreeSet::from_iter(due.into_iter().take(STARTS_MAX));
-    let reminded_starts_ms = &due - &seen.starts_ms;
+    let reminded_starts_ms = &due - &seen.reminded_starts_ms;
     let send_at_ms = reminded_starts_ms.first()?.saturating_sub(before_ms);
     if !node.dispatcher().sends_email(organiser, &listed) {
         return None;
@@ -82,6 +82,6 @@ async fn remind(node: &LocalNode, organiser: &str, replica: &SaleHandle, seen: &
     let audience = Audience::Holders { event: replica.id(), series: None, filter };
     let content =
         Box::new(Content { id: hash_key(audience.to_bytes()), audience, texts: Vec::new(), send_at_ms, expected: 0 });
-    node.run_for_organiser(organiser, IdempotencyKey(0), Service::CreateMailing { content }).await.ok()?;
+    node.run_for_organiser(organiser, IdempotencyKey::NONE, Service::CreateMailing { content }).await.ok()?;
     Some(due)
 }

@@ -34,26 +34,27 @@ const WINDOW_TIME: Duration = Duration::from_secs(1);
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// The pause before each email while tickets are being rendered, which gets only idle CPU time.
-const GIVE_WAY: Duration = Duration::from_millis(100);
+const RENDERING_PAUSE: Duration = Duration::from_millis(100);
 const RETRY_MS_MAX: u64 = 600_000;
 /// A recipient who is deferred this often, which takes about a day, has failed.
 const ATTEMPTS_MAX: u32 = 150;
 
 pub async fn run(admin: Arc<MessageAdmin>) {
-    let mut tasks = BTreeMap::<(u64, u128), JoinHandle<()>>::new();
+    let mut tasks = BTreeMap::<(SaleId, u128), JoinHandle<()>>::new();
     loop {
         sleep(POLL).await;
         tasks.retain(|_, task| !task.is_finished());
         let map = admin.node.map();
-        for (&actor, entry) in &map.organisers {
+        for (&id, entry) in &map.organisers {
+            let actor = SaleId(id);
             for mailing in due_mailings(&admin.node, actor).await.map(|it| it.mailings).unwrap_or_default() {
                 tasks.entry((actor, mailing.content.id)).or_insert_with(|| {
                     let sender = Sender {
                         admin: Arc::clone(&admin),
                         organiser: entry.organiser.clone(),
                         actor,
-                        listed: VecDeque::new(),
-                        unlisted: mailing.next,
+                        queued: VecDeque::new(),
+                        next_page: mailing.next,
                         pause: Duration::ZERO,
                     };
                     tokio::spawn(sender.run(mailing.content.id, mailing.step))
@@ -70,7 +71,7 @@ struct Due {
     sent_in_a_day: u32,
 }
 
-async fn due_mailings(node: &LocalNode, actor: u64) -> Option<Due> {
+async fn due_mailings(node: &LocalNode, actor: SaleId) -> Option<Due> {
     let (replica, term) = (led_replica(node, actor)?, node.map().fencing.term);
     let read = replica.read_now(move |sale, now_ms| {
         // After a takeover, the resolver is about to pause them.
@@ -84,10 +85,10 @@ async fn due_mailings(node: &LocalNode, actor: u64) -> Option<Due> {
 struct Sender {
     admin: Arc<MessageAdmin>,
     organiser: String,
-    actor: u64,
-    /// The next recipients, and the start of the page after them.
-    listed: VecDeque<Key>,
-    unlisted: Option<Key>,
+    actor: SaleId,
+    queued: VecDeque<Key>,
+    /// Where the page after the `queued` recipients starts.
+    next_page: Option<Key>,
     /// Zero unless the last window failed.
     pause: Duration,
 }
@@ -108,7 +109,7 @@ struct Window {
 impl Sender {
     /// Runs until nothing is due, or another leader has taken over.
     async fn run(mut self, id: u128, mut step: u32) {
-        let mut next = self.unlisted;
+        let mut next = self.next_page;
         while let Some(mut window) = self.open(id, step).await {
             let stopping = self.admin.node.dispatcher().watch_stopping();
             // The late record of a former leader may have taken the place of the last one.
@@ -163,23 +164,23 @@ impl Sender {
         // The address may have been removed since the campaign was scheduled.
         draft::check_sender(&self.admin.node, &self.organiser, &content)?;
         let recipients = Recipients::new(&self.admin, &self.organiser, &content);
-        // From this record on, the organiser notes the keys that a listing may lack.
+        // From the record of this check on, the organiser notes the keys that a listing may lack.
         if window.mailing.next == Some(0) {
             let (id, events) = (content.id, recipients.event_states().await?);
             if events != *window.mailing.events {
                 let command = Service::CheckMailing { id, events };
-                self.admin.node.run_for_organiser(&self.organiser, IdempotencyKey(0), command).await?;
+                self.admin.node.run_for_organiser(&self.organiser, IdempotencyKey::NONE, command).await?;
                 return Ok(());
             }
         }
-        // One key stays listed, so that `boundary` has it. Listing takes time, so the next window reads the state again.
-        if let Some(from) = self.unlisted.filter(|_| self.listed.len() <= WINDOW) {
+        // One key stays queued, so that `boundary` has it. Listing is slow, so the next window rereads the state.
+        if let Some(from) = self.next_page.filter(|_| self.queued.len() <= WINDOW) {
             let (keys, next) = recipients.page(from).await?;
-            self.listed.extend(keys);
-            self.unlisted = next;
+            self.queued.extend(keys);
+            self.next_page = next;
             return Ok(());
         }
-        if self.listed.is_empty() {
+        if self.queued.is_empty() {
             window.progress.next = None;
         }
         let keys = self.choose(window);
@@ -189,7 +190,7 @@ impl Sender {
         let (deadline, niceness) = (Instant::now() + WINDOW_TIME, self.admin.node.dispatcher().niceness());
         for key in keys {
             if self.admin.node.dispatcher().is_rendering() {
-                sleep(GIVE_WAY).await;
+                sleep(RENDERING_PAUSE).await;
             }
             let route = if is_campaign {
                 Some(recipients.default_route()?)
@@ -223,9 +224,9 @@ impl Sender {
             } else {
                 window.end_retries(key);
             }
-            if self.listed.front() == Some(&key) {
-                self.listed.pop_front();
-                window.progress.next = self.listed.front().map(|next| boundary(key, *next));
+            if self.queued.front() == Some(&key) {
+                self.queued.pop_front();
+                window.progress.next = self.queued.front().map(|next| boundary(key, *next));
             }
             if Instant::now() >= deadline {
                 break;
@@ -238,10 +239,10 @@ impl Sender {
     /// have failed may be its cause.
     fn choose(&self, window: &Window) -> Vec<Key> {
         let retries = &window.mailing.retries;
-        let mut due = Vec::from_iter(retries.iter().filter(|it| it.1.due_ms <= window.now_ms));
-        due.sort_by_key(|it| it.1.due_ms);
-        let due = due.into_iter().map(|it| *it.0);
-        let new = self.listed.iter().copied().take(RETRIES_MAX.saturating_sub(retries.len()));
+        let mut due = Vec::from_iter(retries.iter().filter(|(_, retry)| retry.due_ms <= window.now_ms));
+        due.sort_by_key(|(_, retry)| retry.due_ms);
+        let due = due.into_iter().map(|(key, _)| *key);
+        let new = self.queued.iter().copied().take(RETRIES_MAX.saturating_sub(retries.len()));
         if self.pause.is_zero() { due.chain(new).take(WINDOW).collect() } else { new.chain(due).take(1).collect() }
     }
 
@@ -253,8 +254,7 @@ impl Sender {
             let command = Service::RecordMailing { progress: Box::new(progress.clone()) };
             // It must not finish while a corrected address is on its way to the organiser.
             let is_current = progress.next.is_some() || recipients.refresh().await.is_ok();
-            if is_current
-                && let Decision::Done { .. } = client.submit(SaleId(self.actor), IdempotencyKey(0), command).await
+            if is_current && let Decision::Done { .. } = client.submit(self.actor, IdempotencyKey::NONE, command).await
             {
                 return true;
             }
@@ -311,8 +311,8 @@ async fn contain_panic(sending: impl Future<Output = Result<(), DeliveryError>>)
     caught.unwrap_or_else(|_| Err(DeliveryError::Refused("internal error. See the node's log".into())))
 }
 
-/// Returns the roundest position above one key and up to the next. Unlike a key, it identifies nobody, so erasure need
-/// not reach it.
+/// Returns the number in `last + 1..=next` with the most trailing zero bits. It is stored as the position, because
+/// unlike a key it identifies nobody.
 fn boundary(last: Key, next: Key) -> Key {
     next & (Key::MAX << (last ^ next).checked_ilog2().unwrap_or(0))
 }

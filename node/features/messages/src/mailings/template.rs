@@ -4,14 +4,14 @@
 pub const NAMES: [&str; 5] = ["name", "organiser", "event", "date", "venue"];
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct Unknown {
+pub struct UnknownPlaceholder {
     /// Counted from 1.
     pub line: usize,
     pub text: String,
 }
 
 /// Replaces each `{placeholder}` with the value at its position in [`NAMES`]. A doubled brace stands for itself.
-pub fn fill(template: &str, values: &[&str]) -> Result<String, Unknown> {
+pub fn fill(template: &str, values: &[&str]) -> Result<String, UnknownPlaceholder> {
     let mut filled = String::new();
     for (line, mut rest) in (1..).zip(template.split_inclusive('\n')) {
         while let Some(at) = rest.find(['{', '}']) {
@@ -27,7 +27,7 @@ pub fn fill(template: &str, values: &[&str]) -> Result<String, Unknown> {
             let index = NAMES.iter().position(|it| it.eq_ignore_ascii_case(name));
             let value = index
                 .and_then(|index| values.get(index))
-                .ok_or_else(|| Unknown { line, text: whole.trim_end().chars().take(40).collect() })?;
+                .ok_or_else(|| UnknownPlaceholder { line, text: whole.trim_end().chars().take(40).collect() })?;
             // "Hello {name}," becomes "Hello," for a buyer without a name.
             if value.is_empty() && filled.ends_with(' ') {
                 filled.pop();

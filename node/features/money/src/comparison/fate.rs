@@ -3,7 +3,7 @@
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::text::time_text;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::ChargeDisposition;
 use onsale_domain::reconciliation::payment_records::ChargeRecord;
 use onsale_log::v1::{ProviderFinding, ProviderFindingKind as Kind};
@@ -15,10 +15,7 @@ use crate::MoneyAdmin;
 impl MoneyAdmin {
     /// Returns a line for each of an account's listed repairs, and one that counts the others.
     pub(super) async fn describe_repairs(&self, account: &str, found: &Findings) -> Vec<String> {
-        let mut reads = Vec::new();
-        for repair in &found.repairs {
-            reads.push(self.describe_repair(account, repair));
-        }
+        let reads = Vec::from_iter(found.repairs.iter().map(|repair| self.describe_repair(account, repair)));
         let mut lines = join_all(reads).await;
         let unlisted = (found.repaired_count as usize).saturating_sub(lines.len());
         if unlisted > 0 {
@@ -38,7 +35,7 @@ impl MoneyAdmin {
             }
             let order = OrderId(order_of(repair.sale_id, &repair.order_id).order);
             // An event that does not answer must not keep sales closed.
-            let records = self.payment_records(repair.sale_id, vec![order]).await.unwrap_or_default();
+            let records = self.payment_records(SaleId(repair.sale_id), vec![order]).await.unwrap_or_default();
             let mut charges = records.iter().flatten().flat_map(|it| &it.charges);
             let record = charges
                 .find(|it| it.provider.is(account) && it.charge.reference.as_bytes() == repair.charge.as_bytes());

@@ -1,6 +1,5 @@
-//! Reads the Stripe Connect fees of the payments from before an account's first comparison, which were only computed.
-//!
-//! Nothing else about those payments changes, because staff may have settled their differences by hand.
+//! Reads the actual Stripe Connect fees of the payments from before an account's first comparison. The ledger has only
+//! computed ones. Nothing else about those payments changes, because staff may have settled their differences by hand.
 
 use std::collections::BTreeSet;
 
@@ -18,9 +17,9 @@ impl MoneyAdmin {
     pub(super) async fn read_earlier_fees(
         &self,
         provider: &Provider,
-        known: &ProviderComparison,
+        comparison: &ProviderComparison,
     ) -> Result<(), String> {
-        let (mut from_ms, end_ms) = (known.fees_read_until_ms, known.created_at_ms);
+        let (mut from_ms, end_ms) = (comparison.fees_read_until_ms, comparison.created_at_ms);
         if from_ms >= end_ms || provider.live_account().and_then(|it| it.connect()).is_none() {
             return Ok(());
         }
@@ -29,9 +28,7 @@ impl MoneyAdmin {
         while !*self.node.parts.leaving.borrow() {
             let mut found = Findings::default();
             if from_ms < end_ms {
-                let (from_s, now_s) = (from_ms / 1_000, self.node.now_ms() / 1_000);
-                let read = self.node.provider_client.changes(provider, from_s, now_s, onsale_statements::entries);
-                let changes = read.await.map_err(|failure| failure.to_string())?;
+                let changes = self.read_changes(provider, from_ms / 1_000).await?;
                 found = self.repair(provider, changes.payments, &Scope::Fees).await?;
                 from_ms = if changes.is_latest { end_ms } else { changes.until_s * 1_000 };
             }
@@ -50,7 +47,7 @@ impl MoneyAdmin {
     /// Returns `u64::MAX` if the account serves no event.
     fn oldest_event_ms(&self, provider: &Provider) -> u64 {
         let map = self.node.map();
-        let served = map.sales.keys().filter(|id| self.node.providers().serves(provider, SaleId(**id)));
-        served.map(|id| created_at_ms(*id)).min().unwrap_or(u64::MAX)
+        let served = map.sales.keys().map(|id| SaleId(*id)).filter(|id| self.node.providers().serves(provider, *id));
+        served.map(created_at_ms).min().unwrap_or(u64::MAX)
     }
 }

@@ -1,4 +1,5 @@
-//! Records what a provider has and the events lack, and finds what still differs afterwards.
+//! Records what a provider has and the events lack. Each such *gap* becomes a repair if its commands close it, and
+//! otherwise a *difference* for staff to settle.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -39,8 +40,7 @@ pub(super) enum Scope {
     AfterLoss(Range<u64>),
 }
 
-/// A charge whose record has gaps.
-struct Case<'a> {
+struct ChargeGaps<'a> {
     payment: PaymentId,
     status: &'a PaymentStatus,
     charge: &'a Charge,
@@ -56,10 +56,10 @@ impl MoneyAdmin {
         statuses: Vec<PaymentStatus>,
         scope: &Scope,
     ) -> Result<Findings, String> {
-        let mut events: BTreeMap<u64, Vec<(PaymentId, PaymentStatus)>> = BTreeMap::new();
+        let mut events: BTreeMap<SaleId, Vec<(PaymentId, PaymentStatus)>> = BTreeMap::new();
         for status in statuses {
             if let Ok(payment) = status.payment.parse::<PaymentId>() {
-                events.entry(payment.event).or_default().push((payment, status));
+                events.entry(SaleId(payment.event)).or_default().push((payment, status));
             }
         }
         let (mut found, mut failure) = (Findings::default(), None);
@@ -70,7 +70,7 @@ impl MoneyAdmin {
                 if matches!(scope, Scope::AfterLoss(loss) if loss.contains(&created_at_ms(event))) {
                     result = self.list_as_unmatched(provider, payments, &mut found).await;
                 }
-            } else if self.node.providers().serves(provider, SaleId(event)) {
+            } else if self.node.providers().serves(provider, event) {
                 for batch in payments.chunks(BATCH) {
                     if result.is_ok() {
                         result = self.repair_batch(provider, event, batch, scope, &mut found).await;
@@ -108,24 +108,25 @@ impl MoneyAdmin {
     async fn repair_batch(
         &self,
         provider: &Provider,
-        event: u64,
+        event: SaleId,
         batch: &[(PaymentId, PaymentStatus)],
         scope: &Scope,
         found: &mut Findings,
     ) -> Result<(), String> {
-        let records = self.payment_records(event, Vec::from_iter(batch.iter().map(|it| OrderId(it.0.order)))).await?;
-        let mut cases = Vec::new();
+        let records =
+            self.payment_records(event, Vec::from_iter(batch.iter().map(|(id, _)| OrderId(id.order)))).await?;
+        let mut entries = Vec::new();
         for ((payment, status), record) in batch.iter().zip(&records) {
             for charge in &status.charges {
-                let case = Case { payment: *payment, status, charge, gaps: Vec::new() };
-                cases.extend(self.find_gaps(provider, case, record.as_ref(), scope, found));
+                let entry = ChargeGaps { payment: *payment, status, charge, gaps: Vec::new() };
+                entries.extend(self.find_gaps(provider, entry, record.as_ref(), scope, found));
             }
         }
-        if cases.is_empty() {
+        if entries.is_empty() {
             return Ok(());
         }
-        let orders = Vec::from_iter(cases.iter().map(|it| OrderId(it.payment.order)));
-        let mut commands = Vec::from_iter(cases.iter().map(|it| commands_of(&it.gaps)));
+        let orders = Vec::from_iter(entries.iter().map(|it| OrderId(it.payment.order)));
+        let mut commands = Vec::from_iter(entries.iter().map(|it| commands_of(&it.gaps)));
         let (mut result, mut records) = (Ok(()), Vec::new());
         for _ in 0..ROUNDS_MAX {
             let repairs = Vec::from_iter(commands.into_iter().map(|it| self.apply_repairs(event, it)));
@@ -134,14 +135,14 @@ impl MoneyAdmin {
                 result = result.and(next);
             }
             records = self.payment_records(event, orders.clone()).await?;
-            commands = self.uncover_gaps(provider, &mut cases, &records);
+            commands = self.uncover_gaps(provider, &mut entries, &records);
             if commands.is_empty() {
                 break;
             }
         }
-        for (case, record) in cases.iter().zip(&records) {
-            let record = charge_record(record.as_ref(), provider, case.charge);
-            self.sort_gaps(provider, case, record, result.is_ok(), found);
+        for (entry, record) in entries.iter().zip(&records) {
+            let record = charge_record(record.as_ref(), provider, entry.charge);
+            self.report_gaps(provider, entry, record, result.is_ok(), found);
         }
         result
     }
@@ -151,41 +152,41 @@ impl MoneyAdmin {
     fn uncover_gaps(
         &self,
         provider: &Provider,
-        cases: &mut [Case<'_>],
+        entries: &mut [ChargeGaps<'_>],
         records: &[Option<PaymentRecord>],
     ) -> Vec<Vec<Command<'static>>> {
         let mut commands = Vec::new();
-        for (case, record) in cases.iter_mut().zip(records) {
-            if case.gaps.iter().all(|it| it.kind != Kind::FailedRefund) {
+        for (entry, record) in entries.iter_mut().zip(records) {
+            if entry.gaps.iter().all(|it| it.kind != Kind::FailedRefund) {
                 continue;
             }
-            let record = charge_record(record.as_ref(), provider, case.charge);
-            let gaps = self.node.providers().gaps(provider, case.status, case.charge, record).unwrap_or_default();
+            let record = charge_record(record.as_ref(), provider, entry.charge);
+            let gaps = self.node.providers().gaps(provider, entry.status, entry.charge, record).unwrap_or_default();
             commands.extend((!gaps.is_empty()).then(|| commands_of(&gaps)));
             for gap in gaps {
-                if case.gaps.iter().all(|it| (it.kind, it.money) != (gap.kind, gap.money)) {
-                    case.gaps.push(gap);
+                if entry.gaps.iter().all(|it| (it.kind, it.money) != (gap.kind, gap.money)) {
+                    entry.gaps.push(gap);
                 }
             }
         }
         commands
     }
 
-    /// Returns a case with its gaps, if it has any and this account may repair them.
+    /// Returns the charge with its gaps, if it has any and this account may repair them.
     fn find_gaps<'a>(
         &self,
         provider: &Provider,
-        case: Case<'a>,
+        entry: ChargeGaps<'a>,
         record: Option<&PaymentRecord>,
         scope: &Scope,
         found: &mut Findings,
-    ) -> Option<Case<'a>> {
-        let Case { payment, status, charge, .. } = case;
+    ) -> Option<ChargeGaps<'a>> {
+        let ChargeGaps { payment, status, charge, .. } = entry;
         let recorded = charge_record(record, provider, charge);
         if *scope == Scope::Fees {
             let mut gaps = self.node.providers().gaps(provider, status, charge, Some(recorded?)).ok()?;
             gaps.retain(|it| it.kind == Kind::PlatformFee);
-            return (!gaps.is_empty()).then_some(Case { gaps, ..case });
+            return (!gaps.is_empty()).then_some(ChargeGaps { gaps, ..entry });
         }
         let is_own = match record {
             // Two accounts can be one merchant, and the other one compares this payment.
@@ -218,35 +219,35 @@ impl MoneyAdmin {
             found.add_difference(difference(Kind::Charge));
             return None;
         };
-        (!gaps.is_empty()).then_some(Case { gaps, ..case })
+        (!gaps.is_empty()).then_some(ChargeGaps { gaps, ..entry })
     }
 
-    /// Sorts a charge's gaps into repairs and differences. A gap is no difference unless every command was `is_answered`.
-    fn sort_gaps(
+    /// Reports closed gaps as repairs. The others are differences, but only if the event answered every command.
+    fn report_gaps(
         &self,
         provider: &Provider,
-        case: &Case<'_>,
+        entry: &ChargeGaps<'_>,
         record: Option<&ChargeRecord>,
         is_answered: bool,
         found: &mut Findings,
     ) {
-        let finding = |kind, money| finding(kind, case.payment, case.charge, money, self.node.now_ms());
-        let left = self.node.providers().gaps(provider, case.status, case.charge, record).unwrap_or_default();
-        let is_left = |gap: &Gap| left.iter().any(|it| (it.kind, it.money) == (gap.kind, gap.money));
-        for gap in &case.gaps {
-            if !is_left(gap) {
+        let finding = |kind, money| finding(kind, entry.payment, entry.charge, money, self.node.now_ms());
+        let remaining = self.node.providers().gaps(provider, entry.status, entry.charge, record).unwrap_or_default();
+        let remains = |gap: &Gap| remaining.iter().any(|it| (it.kind, it.money) == (gap.kind, gap.money));
+        for gap in &entry.gaps {
+            if !remains(gap) {
                 found.add_repair(finding(gap.kind, gap.money));
             } else if is_answered {
                 found.add_difference(finding(gap.kind, gap.money));
             }
         }
         if let Some(ChargeRecord { charge, .. }) = record
-            && left.iter().all(|it| it.kind != Kind::Refund)
+            && remaining.iter().all(|it| it.kind != Kind::Refund)
             && charge.disposition == ChargeDisposition::Pays
             && !charge.is_lost()
             && charge.refunded() + charge.owed() < charge.money.amount
         {
-            for gap in &case.gaps {
+            for gap in &entry.gaps {
                 let kind = match gap.lost_refund().and_then(|number| charge.lost_refund(number)).map(|it| it.tickets) {
                     Some(TicketMatch::Guessed) => Kind::GuessedTickets,
                     Some(TicketMatch::None) => Kind::RefundWithoutTickets,
@@ -258,7 +259,7 @@ impl MoneyAdmin {
     }
 
     /// Sends one charge's commands in order. One that the event rejects, or does not know yet, leaves its gap.
-    fn apply_repairs(&self, event: u64, commands: Vec<Command<'static>>) -> BoxFuture<'_, Result<(), String>> {
+    fn apply_repairs(&self, event: SaleId, commands: Vec<Command<'static>>) -> BoxFuture<'_, Result<(), String>> {
         let apply = async move {
             for command in commands {
                 if self.node.require_level(command.kind().about().level).is_ok()
@@ -275,7 +276,7 @@ impl MoneyAdmin {
 
     pub(super) async fn payment_records(
         &self,
-        event: u64,
+        event: SaleId,
         orders: Vec<OrderId>,
     ) -> Result<Vec<Option<PaymentRecord>>, String> {
         Box::pin(self.node.event_query(event, GetPaymentRecords { orders })).await.map_err(|refusal| match refusal {
@@ -286,7 +287,8 @@ impl MoneyAdmin {
 
     /// Raises a difference for each status of a webhook that this version does not know.
     pub(crate) async fn note_unknown_statuses(&self, provider: &Provider, status: &PaymentStatus) {
-        let Some(payment) = status.payment.parse::<PaymentId>().ok().filter(|it| self.has_event(it.event)) else {
+        let Some(payment) = status.payment.parse::<PaymentId>().ok().filter(|it| self.has_event(SaleId(it.event)))
+        else {
             return;
         };
         let mut found = Findings::default();
@@ -306,8 +308,8 @@ fn commands_of(gaps: &[Gap]) -> Vec<Command<'static>> {
 }
 
 /// Returns the timestamp with which an event's ID begins. Its last 11 bits are random.
-pub(super) fn created_at_ms(event_id: u64) -> u64 {
-    event_id >> 11
+pub(super) fn created_at_ms(event_id: SaleId) -> u64 {
+    event_id.0 >> 11
 }
 
 fn charge_record<'a>(

@@ -8,8 +8,9 @@ use onsale_api::operations::money::payment_accounts::{
 };
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{PaymentComparison, PaymentComparisons, ProviderFinding, ProviderFindingKind as Kind};
-use onsale_api::text::id_text;
+use onsale_api::text::{id_text, time_text};
 use onsale_api::timestamp;
+use onsale_core::ids::SaleId;
 use onsale_log::v1 as pb;
 use onsale_map::level::PROVIDER_COMPARISONS;
 
@@ -26,8 +27,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 }
 
 impl MoneyAdmin {
-    /// Lists the accounts that the caller may see. Those of a node's configuration can be shared, so they are the
-    /// platform's.
+    /// Lists the accounts that the caller may see. Those in a node's configuration belong to the platform.
     async fn list_payment_comparisons(&self, call: &Call, _: ListPaymentComparisons) -> Answer<PaymentComparisons> {
         let (map, now_ms) = (self.node.map(), self.node.now_ms());
         let accounts =
@@ -96,9 +96,9 @@ fn show(comparison: &pb::ProviderComparison) -> PaymentComparison {
         |all: &[pb::ProviderFinding]| Vec::from_iter(all.iter().map(|it| show_finding(&comparison.account, it)));
     PaymentComparison {
         account: comparison.account.clone(),
-        compared_until: time(comparison.compared_until_ms),
-        last_at: (comparison.last_at_ms > 0).then(|| time(comparison.last_at_ms)),
-        next_at: time(comparison.next_at_ms),
+        compared_until: time_text(comparison.compared_until_ms),
+        last_at: (comparison.last_at_ms > 0).then(|| time_text(comparison.last_at_ms)),
+        next_at: time_text(comparison.next_at_ms),
         failure: Some(comparison.failure.clone()).filter(|it| !it.is_empty()),
         differences: show_all(&comparison.differences),
         repairs: show_all(&comparison.repairs),
@@ -122,16 +122,12 @@ pub(super) fn show_finding(account: &str, finding: &pb::ProviderFinding) -> Prov
             Stored::UnknownStatus | Stored::Unspecified => Kind::UnknownStatus,
             Stored::UnassignedRefund => Kind::UnassignedRefund,
         },
-        event_id: payment.map(|it| it.event),
+        event_id: payment.map(|it| SaleId(it.event)),
         order_id: payment.map(|it| id_text(it.order)),
         charge: finding.charge.clone(),
         amount: finding.amount,
         currency: finding.currency.clone(),
         status: finding.status.clone(),
-        found_at: time(finding.at_ms),
+        found_at: time_text(finding.at_ms),
     }
-}
-
-fn time(unix_ms: u64) -> String {
-    timestamp::format(unix_ms as i64)
 }

@@ -34,7 +34,7 @@ const REPAIRS_MAX: usize = 50;
 const UNFINISHED_MAX: usize = 500;
 /// A longer text from a provider is cut, so that a full record fits the map.
 const TEXT_BYTES_MAX: usize = 255;
-/// Attempts to store a change while others are made.
+/// How often a change is tried while concurrent ones win.
 const ATTEMPTS_MAX: usize = 5;
 
 /// What a comparison has found. The lists are bounded.
@@ -183,7 +183,7 @@ pub(super) fn fail(comparison: &mut ProviderComparison, reason: &str, now_ms: u6
         comparison.failing_since_ms = now_ms;
     }
     // With its request ID, every attempt would look like a new problem.
-    comparison.failure = cut(reason.split(" (request ID ").next().unwrap_or(reason));
+    comparison.failure = truncated(reason.split(" (request ID ").next().unwrap_or(reason));
     comparison.next_at_ms = now_ms + now_ms.saturating_sub(comparison.failing_since_ms).clamp(FIRST_RETRY_MS, HOUR_MS);
 }
 
@@ -244,7 +244,7 @@ impl Findings {
     pub(super) fn add_unfinished(&mut self, payment: PaymentId, charge: &str) {
         if self.unfinished.len() < UNFINISHED_MAX {
             let order_id = payment.order.to_be_bytes().to_vec().into();
-            self.unfinished.push(UnfinishedCharge { sale_id: payment.event, order_id, charge: cut(charge) });
+            self.unfinished.push(UnfinishedCharge { sale_id: payment.event, order_id, charge: truncated(charge) });
         }
     }
 
@@ -269,10 +269,10 @@ pub(super) fn finding(kind: Kind, payment: PaymentId, charge: &Charge, money: Mo
         kind: kind.into(),
         sale_id: payment.event,
         order_id: payment.order.to_be_bytes().to_vec().into(),
-        charge: cut(&charge.id),
+        charge: truncated(&charge.id),
         amount: money.amount,
         currency: money.currency().trim_matches('\0').to_owned(),
-        status: cut(status.unwrap_or_default()),
+        status: truncated(status.unwrap_or_default()),
         at_ms,
     }
 }
@@ -281,7 +281,7 @@ pub(super) fn order_of(event: u64, order_id: &[u8]) -> PaymentId {
     PaymentId { event, order: order_id.try_into().map_or(0, u128::from_be_bytes) }
 }
 
-fn cut(text: &str) -> String {
+fn truncated(text: &str) -> String {
     text[..text.floor_char_boundary(TEXT_BYTES_MAX)].to_owned()
 }
 

@@ -26,7 +26,7 @@ impl MoneyAdmin {
                 continue;
             }
             for sale in self.node.router().sales.all() {
-                let (event_id, map, delay_ms) = (sale.id().0, self.node.map(), delay.as_millis() as u64);
+                let (event_id, map, delay_ms) = (sale.id(), self.node.map(), delay.as_millis() as u64);
                 if sale.is_archived_and_settled() || self.node.leading_replica(event_id).is_err() {
                     continue;
                 }
@@ -37,7 +37,7 @@ impl MoneyAdmin {
                     let span = tracing::info_span!(
                         target: "onsale::task",
                         "refund_unmatched",
-                        onsale.event_id = event_id.cast_signed()
+                        onsale.event_id = event_id.0.cast_signed()
                     );
                     // The next round repeats what fails.
                     if let Ok(key) = self.node.fresh_key()
@@ -46,7 +46,7 @@ impl MoneyAdmin {
                             .await
                             .is_ok()
                     {
-                        tracing::info!(event = event_id, ?charge, "refunding a payment that matches no order");
+                        tracing::info!(event = event_id.0, ?charge, "refunding a payment that matches no order");
                     }
                 }
             }

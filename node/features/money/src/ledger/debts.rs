@@ -6,10 +6,10 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::debt_kind::DebtKind;
 use onsale_api::operations::money::ledger::ListDebts;
+use onsale_api::requests;
 use onsale_api::responses::{self, DebtList, DebtTotal, TransferRefund};
-use onsale_api::text::id_text;
-use onsale_api::{requests, timestamp};
-use onsale_core::ids::PartnerId;
+use onsale_api::text::{id_text, time_text};
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::orders::{Money, Payment};
 use onsale_domain::Sale;
 use onsale_domain::money::Debt;
@@ -81,8 +81,7 @@ impl DebtTotals {
 
 impl MoneyAdmin {
     async fn list_debts(&self, _: &Call, ListDebts { event_id, query }: ListDebts) -> Answer<DebtList> {
-        let id = query.debt_id.as_deref();
-        let id = id.map(|id| requests::id("debt_id", id)).transpose()?;
+        let id = query.debt_id.as_deref().map(|id| requests::id("debt_id", id)).transpose()?;
         let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
         let is_wanted = move |sale: &Sale, debt: &Debt| {
             id.is_none_or(|id| id == DebtKind::of(debt.creditor).1)
@@ -102,19 +101,11 @@ impl MoneyAdmin {
             if id.is_none() && partner.is_none() {
                 total -= unassigned;
             }
-            let mut transfers = if partner.is_none() { transfer_rows(sale, event_id, id) } else { Vec::new() };
-            let amounts = transfers.iter().filter(|row| row.currency == currency).map(|row| row.amount);
-            let transfers_total = amounts.fold(0, i64::saturating_add);
-            transfers.truncate(ROWS_MAX);
-            DebtList {
-                currency,
-                count,
-                total,
-                unassigned,
-                debts: rows,
-                transfer_refunds: transfers,
-                transfer_refunds_total: transfers_total,
-            }
+            let mut transfer_refunds = if partner.is_none() { transfer_rows(sale, event_id, id) } else { Vec::new() };
+            let amounts = transfer_refunds.iter().filter(|row| row.currency == currency).map(|row| row.amount);
+            let transfer_refunds_total = amounts.fold(0, i64::saturating_add);
+            transfer_refunds.truncate(ROWS_MAX);
+            DebtList { currency, count, total, unassigned, debts: rows, transfer_refunds, transfer_refunds_total }
         });
         list.await
     }
@@ -148,8 +139,8 @@ fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
 }
 
 /// Lists the refunds by bank transfer, including those for which another event has the payment.
-fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<TransferRefund> {
-    let row = |event_id: u64, order: u128, money: Money, reference: &str| TransferRefund {
+fn transfer_rows(sale: &Sale, event_id: SaleId, order: Option<u128>) -> Vec<TransferRefund> {
+    let row = |event_id: SaleId, order: u128, money: Money, reference: &str| TransferRefund {
         event_id,
         order_id: id_text(order),
         amount: money.amount,
@@ -169,7 +160,7 @@ fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Transfe
     }
     for share in sale.borrowed_transfers().filter(|it| it.refund_due > 0 && is_wanted(it.order.0)) {
         let (event, order) = share.lender;
-        rows.push(row(event.0, order.0, Money::new(&currency, share.refund_due), ""));
+        rows.push(row(event, order.0, Money::new(&currency, share.refund_due), ""));
     }
     rows
 }
@@ -190,6 +181,6 @@ fn row(sale: &Sale, debt: Debt, now_ms: u64) -> responses::Debt {
         partner_id: payer.map(|partner| partner.0),
         order_id: debt.order.map(|order| id_text(order.0)),
         reference,
-        due_at: due_ms.map(|at_ms| timestamp::format(at_ms as i64)),
+        due_at: due_ms.map(time_text),
     }
 }

@@ -1,5 +1,7 @@
-//! Tells an event who holds its accounts. The payment worker does so for providers as payments start; this covers bank
-//! accounts, the payments of earlier releases, and an operator's corrections.
+//! Records in an event who *holds* (owns) each account that takes its money: an organiser, or the platform.
+//!
+//! The payment worker records a provider's account when a payment starts. This file covers bank accounts, the payments
+//! of earlier releases, and an operator's corrections.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,7 +40,8 @@ struct Accounts {
     providers: Vec<ShortString>,
     /// The IBANs that buyers were given.
     ibans: BTreeSet<String>,
-    next_iban: Option<String>,
+    /// The IBAN in the current policy.
+    policy_iban: Option<String>,
 }
 
 impl Accounts {
@@ -54,7 +57,7 @@ impl Accounts {
             currency: crate::currency(sale).0,
             providers,
             ibans: ibans.into_iter().cloned().collect(),
-            next_iban: terms.map(|it| it.account.iban.clone()),
+            policy_iban: terms.map(|it| it.account.iban.clone()),
         }
     }
 }
@@ -88,13 +91,13 @@ pub(super) fn iban_holder<'a>(holders: &'a Holders, iban: &str) -> Option<&'a st
 
 impl MoneyAdmin {
     /// Records the holders that an event lacks. Returns the payment accounts whose holder nobody knows any more.
-    pub fn record_holders(&self, event_id: u64) -> BoxFuture<'_, Answer<Vec<String>>> {
+    pub fn record_holders(&self, event_id: SaleId) -> BoxFuture<'_, Answer<Vec<String>>> {
         Box::pin(async move {
             let used = self.node.query(event_id, Accounts::read).await?;
             let organiser = self.node.event_entry(event_id)?.organiser;
             // An event without an organiser may have been prepared for one, with that organiser's IBAN.
-            let next = used.next_iban.filter(|_| !organiser.is_empty());
-            let ibans = used.ibans.into_iter().chain(next);
+            let policy_iban = used.policy_iban.filter(|_| !organiser.is_empty());
+            let ibans = used.ibans.into_iter().chain(policy_iban);
             let map = self.node.map();
             let mut holdings = Vec::from_iter(ibans.map(|iban| {
                 let holder = if map.platform_ibans.contains(&iban) { "" } else { organiser.as_str() };
@@ -102,7 +105,7 @@ impl MoneyAdmin {
             }));
             let mut unknown = Vec::new();
             for name in used.providers {
-                match self.node.providers().holding(SaleId(event_id), name.as_str(), &used.currency) {
+                match self.node.providers().holding(event_id, name.as_str(), &used.currency) {
                     Some(holding) => holdings.push(holding),
                     None if used.holders.holder(Custodian::Provider(name)).is_none() => {
                         unknown.push(name.as_str().to_owned())
@@ -112,17 +115,17 @@ impl MoneyAdmin {
             }
             holdings.retain(|it| used.holders.is_new(it));
             if !holdings.is_empty() {
-                self.node.run_service(event_id, IdempotencyKey(0), Service::RecordHolders { holdings }).await?;
+                self.node.run_service(event_id, IdempotencyKey::NONE, Service::RecordHolders { holdings }).await?;
             }
             Ok(unknown)
         })
     }
 
     /// Returns a warning if buyers are asked to pay into an IBAN that is not the organiser's.
-    pub fn iban_warning(&self, event_id: u64) -> BoxFuture<'_, Option<Message>> {
+    pub fn iban_warning(&self, event_id: SaleId) -> BoxFuture<'_, Option<Message>> {
         Box::pin(async move {
             let used = self.node.query(event_id, Accounts::read).await.ok()?;
-            let iban = used.next_iban?;
+            let iban = used.policy_iban?;
             let holder = iban_holder(&used.holders, &iban)?;
             (holder != self.node.event_entry(event_id).ok()?.organiser).then(|| {
                 let holder = if holder.is_empty() { "the platform" } else { holder };
@@ -133,9 +136,9 @@ impl MoneyAdmin {
 
     async fn set_holder(&self, call: &Call, SetHolder { event_id, body: request }: SetHolder) -> Answer<HolderChange> {
         let mut used = self.node.query(event_id, Accounts::read).await?;
-        let offered = self.node.providers().of_event(SaleId(event_id));
+        let offered = self.node.providers().of_event(event_id);
         used.providers.extend(offered.iter().map(|it| it.name));
-        used.ibans.extend(used.next_iban);
+        used.ibans.extend(used.policy_iban);
         let organiser = match request.holder {
             AccountHolder::Platform => String::new(),
             AccountHolder::Organiser => self.node.event_entry(event_id)?.organiser,
@@ -162,9 +165,8 @@ impl MoneyAdmin {
         Ok(HolderChange { is_used: true })
     }
 
-    /// Makes a payout go to the named organiser. The account `organiser` is the current one's, so a former organiser is
-    /// paid through one of its own.
-    pub(super) async fn direct_payout(&self, event_id: u64, service: &mut Service, organiser: &str) -> Answer<()> {
+    /// Makes a payout go to the named organiser. A former organiser has a separate account in the ledger.
+    pub(super) async fn direct_payout(&self, event_id: SaleId, service: &mut Service, organiser: &str) -> Answer<()> {
         let Service::RecordTransfer { transfer: transfer @ Transfer::OrganiserPaid, amount, .. } = service else {
             return Err(Problem::bad_request("organiser: applies only to organiser_paid and organiser_paid_in").into());
         };
@@ -183,7 +185,7 @@ impl MoneyAdmin {
     }
 
     /// Like `record_holders`, but loads an archived event only if it lacks a record that would change its ledger.
-    pub fn record_earlier_holders(&self, event_id: u64) -> BoxFuture<'_, Answer<()>> {
+    pub fn record_earlier_holders(&self, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
             let replica = self.node.replica(event_id)?;
             let read = replica.read_or_cached(

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_core::orders::{ChargeDisposition, DisputeStage, OutsideKind, Payment};
 use onsale_domain::Sale;
 use onsale_domain::money::ledger::{Account, Cause, Ledger};
@@ -27,8 +27,7 @@ pub(crate) fn posting_times(ledger: &Ledger) -> PostingTimes {
     for posting in ledger.postings().filter(|it| it.cause != Cause::Transfer) {
         let at_provider = posting.legs.iter().filter(|leg| matches!(leg.account, Account::Held { .. }));
         for leg in at_provider {
-            let entries = times.entry(posting.order).or_default();
-            entries.push((leg.amount, posting.at_ms));
+            times.entry(posting.order).or_default().push((leg.amount, posting.at_ms));
         }
     }
     times
@@ -44,13 +43,13 @@ impl Collector {
     }
 
     /// Returns the order at `index`, or `None` if this collector moved no money for it.
-    pub(crate) fn order_at(&self, event: u64, sale: &Sale, index: u32, times: &PostingTimes) -> Option<Order> {
+    pub(crate) fn order_at(&self, event: SaleId, sale: &Sale, index: u32, times: &PostingTimes) -> Option<Order> {
         let (id, source, reference, mut movements) = match self {
             Collector::Provider(name) => {
                 let payment = sale.payment_at(index)?;
                 let order = payment.order;
                 let times = times.get(&order).cloned().unwrap_or_default();
-                let id = PaymentId { event, order: order.0 };
+                let id = PaymentId { event: event.0, order: order.0 };
                 let reference = payment.transfer().map(|it| it.reference.clone());
                 let reference = reference.unwrap_or_else(|| id.to_string());
                 let movements = provider_movements(payment, name, times, sale.now_ms());
@@ -71,28 +70,23 @@ impl Collector {
         let is_funded = |order: &OrderId| sale.funds(*order).iter().any(|fund| fund.source == source);
         let funded: Vec<OrderId> = successors.chain([id]).filter(is_funded).collect();
         let tickets = funded.iter().filter_map(|order| sale.tickets(*order).ok());
-        let parts = season_parts(sale, id) + usize::from(sale.lent(source) > 0);
+        let parts_elsewhere = season_parts(sale, id) + usize::from(sale.lent(source) > 0);
         let has_charge = movements.iter().any(|it| it.kind == Kind::Charge);
         let has_refund = movements.iter().any(|it| it.kind == Kind::Refund);
         let net = movements.iter().map(|movement| movement.amount).fold(0, i64::saturating_add);
-        let pays_for_tickets = !funded.is_empty() || parts > 0;
+        let pays_for_tickets = !funded.is_empty() || parts_elsewhere > 0;
         // Money that was deliberately kept gets a refund of zero, so that it is not reported as a payment without
         // tickets.
         if net > 0 && !pays_for_tickets && !has_refund && is_retained(sale, id) {
-            movements.push(Movement {
-                kind: Kind::Refund,
-                theirs: String::new(),
-                amount: 0,
-                fee: None,
-                ..movements[0].clone()
-            });
+            let first = movements[0].clone();
+            movements.push(Movement { kind: Kind::Refund, provider_id: String::new(), amount: 0, fee: None, ..first });
         }
         // After an exchange, a partner may refund under this order what it collected under the old one. The tickets are
         // then paid for there, and not by this order's charge.
         let is_paid_elsewhere = source == FundSource::Partner && net <= 0;
         (!movements.is_empty()).then(|| Order {
             reference,
-            tickets: if has_charge { (tickets.flatten().count() + parts) as u32 } else { 0 },
+            tickets: if has_charge { (tickets.flatten().count() + parts_elsewhere) as u32 } else { 0 },
             is_paid: has_charge && pays_for_tickets && !is_paid_elsewhere,
             movements,
         })
@@ -115,17 +109,16 @@ fn season_parts(sale: &Sale, order: OrderId) -> usize {
 /// Lists a payment's charges, refunds and disputes at one provider.
 fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u64)>, now_ms: u64) -> Vec<Movement> {
     let mut movements = Vec::new();
-    let charges = payment.charges.iter();
-    for charge in charges.filter(|charge| payment.provider_of(charge).is(provider)) {
+    for charge in payment.charges.iter().filter(|charge| payment.provider_of(charge).is(provider)) {
         let id = String::from_utf8_lossy(charge.reference.as_bytes());
+        let currency = charge.money.currency();
         // Adds a movement. `their_id` is the provider's ID for it, and a negative amount is money paid back. If it has
         // completed (`is_done`), it takes the time of the last unused ledger entry with the same net amount.
         let mut add = |kind, their_id: String, amount: i64, fee: Option<i64>, is_done: bool| {
             let net = amount.wrapping_sub(fee.unwrap_or(0));
             let posted = times.iter().rposition(|(it, _)| *it == net && is_done);
             let at_ms = posted.map_or(now_ms, |at| times.remove(at).1);
-            let currency = charge.money.currency().to_owned();
-            movements.push(Movement { kind, theirs: their_id, amount, currency, at_ms, is_done, fee });
+            movements.push(Movement { provider_id: their_id, is_done, fee, ..movement(kind, amount, currency, at_ms) });
         };
         // The `overlap` is the part of a dispute that was also reported as a refund or reversal, and is listed below as
         // that. So a dispute of 100 with an overlap of 30 is listed here as -70.
@@ -139,9 +132,7 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
             add(Kind::Dispute, id.to_string(), amount, Some(dispute.fee), true);
         }
         for refund in charge.refunds() {
-            let id = format!("{id}/{}", refund.number);
-            let amount = refund.amount.wrapping_neg();
-            add(Kind::Refund, id, amount, None, refund.is_done);
+            add(Kind::Refund, format!("{id}/{}", refund.number), refund.amount.wrapping_neg(), None, refund.is_done);
         }
         // `outside` records the money that moved other than through Onsale's own refund requests.
         let outside = charge.outside_refunds();
@@ -149,8 +140,7 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
             add(Kind::DisputeWon, id.to_string(), outside.reinstated, None, true);
         }
         for refund in outside.withdrawn.iter().filter(|it| it.is_done) {
-            let id = format!("{id}/{}", refund.number);
-            add(Kind::Refund, id, -refund.amount, None, true);
+            add(Kind::Refund, format!("{id}/{}", refund.number), -refund.amount, None, true);
         }
         // Staff pay manual refunds from the bank account, so they count as 0 on any other provider's statement.
         let manual_factor = i64::from(provider == Payment::BANK_TRANSFER);
@@ -158,27 +148,15 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
         let reported = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
         let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
         for (at_ms, refund, amount) in reported.chain(manual) {
-            movements.push(Movement {
-                kind: if refund.kind == OutsideKind::Reversal { Kind::Dispute } else { Kind::Refund },
-                theirs: refund.reference.clone(),
-                amount: -amount,
-                currency: charge.money.currency().to_owned(),
-                at_ms,
-                is_done: true,
-                fee: None,
-            });
+            let kind = if refund.kind == OutsideKind::Reversal { Kind::Dispute } else { Kind::Refund };
+            movements
+                .push(Movement { provider_id: refund.reference.clone(), ..movement(kind, -amount, currency, at_ms) });
         }
         // Take the first match, because a failed refund later posts the same amount as the charge.
         let first = times.iter().position(|(it, _)| *it == charge.money.amount);
-        movements.push(Movement {
-            kind: Kind::Charge,
-            theirs: id.into_owned(),
-            amount: charge.money.amount,
-            currency: charge.money.currency().to_owned(),
-            at_ms: first.map_or(payment.asked_at_ms, |at| times.remove(at).1),
-            is_done: true,
-            fee: None,
-        });
+        let at_ms = first.map_or(payment.asked_at_ms, |at| times.remove(at).1);
+        let collected = movement(Kind::Charge, charge.money.amount, currency, at_ms);
+        movements.push(Movement { provider_id: id.into_owned(), ..collected });
     }
     if payment.provider.is(provider) {
         describe_slow_payment(payment, &mut movements);
@@ -188,25 +166,17 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
 
 /// Lists a bank transfer or direct debit as statements do, which differs from when and how the ledger recorded it.
 fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
-    let charge = |amount, at_ms, is_done| Movement {
-        kind: Kind::Charge,
-        theirs: String::new(),
-        amount,
-        currency: payment.money.currency().to_owned(),
-        at_ms,
-        is_done,
-        fee: None,
-    };
+    let charge = |amount, at_ms| movement(Kind::Charge, amount, payment.money.currency(), at_ms);
     if let Some(transfer) = payment.transfer() {
         // The bank lists each incoming transfer separately, so those replace the ledger's charges.
         movements.retain(|it| it.kind != Kind::Charge || it.currency != payment.money.currency());
         movements.extend(transfer.bookings.iter().map(|(name, amount)| {
             let at_ms = onsale_statements::transfers::booked_at_ms(&String::from_utf8_lossy(name.as_bytes()));
-            charge(*amount, at_ms.unwrap_or(payment.asked_at_ms), true)
+            charge(*amount, at_ms.unwrap_or(payment.asked_at_ms))
         }));
     } else if payment.charges.is_empty() && (payment.is_pending() || payment.was_processing()) {
         // A debit that has not succeeded is listed as an incomplete charge.
-        movements.push(charge(payment.money.amount, payment.asked_at_ms, false));
+        movements.push(Movement { is_done: false, ..charge(payment.money.amount, payment.asked_at_ms) });
     } else if payment.was_processing()
         && let Some(first) = movements.iter_mut().find(|it| it.kind == Kind::Charge)
     {
@@ -215,17 +185,23 @@ fn describe_slow_payment(payment: &Payment, movements: &mut Vec<Movement>) {
     }
 }
 
-fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
-    let currency = &sale.price_of_order(order)?.price_list.list.currency;
-    let cash_flows = sale.partner_cash_flows(order).into_iter();
-    let movements = cash_flows.map(|(at_ms, amount)| Movement {
-        kind: if amount < 0 { Kind::Refund } else { Kind::Charge },
-        theirs: String::new(),
+fn movement(kind: Kind, amount: i64, currency: &str, at_ms: u64) -> Movement {
+    Movement {
+        kind,
+        provider_id: String::new(),
         amount,
-        currency: currency.clone(),
+        currency: currency.to_owned(),
         at_ms,
         is_done: true,
         fee: None,
-    });
+    }
+}
+
+fn partner_movements(sale: &Sale, order: OrderId) -> Option<Vec<Movement>> {
+    let currency = &sale.price_of_order(order)?.price_list.list.currency;
+    let movements = sale
+        .partner_cash_flows(order)
+        .into_iter()
+        .map(|(at_ms, amount)| movement(if amount < 0 { Kind::Refund } else { Kind::Charge }, amount, currency, at_ms));
     Some(movements.collect())
 }

@@ -28,7 +28,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 }
 
 impl MoneyAdmin {
-    async fn event_accounts(&self, event_id: u64, caller: &Caller) -> Answer<EventAccounts> {
+    async fn event_accounts(&self, event_id: SaleId, caller: &Caller) -> Answer<EventAccounts> {
         // `|_| false` leaves an archived event unread.
         let usage = read(&self.node, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
         // An account is deleted, or its fee changed, only after this has run for its events.
@@ -38,10 +38,10 @@ impl MoneyAdmin {
             self.record_holders(event_id).await?;
         }
         let organiser = self.node.event_entry(event_id)?.organiser;
-        let accounts = self.node.providers().of_event(SaleId(event_id));
+        let accounts = self.node.providers().of_event(event_id);
         Ok(EventAccounts {
             accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
-            is_bound: self.node.map().payment_bindings.contains_key(&event_id),
+            is_bound: self.node.map().payment_bindings.contains_key(&event_id.0),
             available: available(&self.node, event_id, &organiser, caller),
             organiser,
             usage,
@@ -53,7 +53,7 @@ impl MoneyAdmin {
         &self,
         call: &Call,
         account: &PutPaymentAccount,
-    ) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
+    ) -> Result<(Vec<AccountUsage>, Vec<SaleId>), Problem> {
         let map = self.node.map();
         let events: Vec<_> = map
             .sales
@@ -109,7 +109,7 @@ impl MoneyAdmin {
 
 pub fn bind<'a>(
     node: &'a LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     request: BindAccounts,
     caller: &'a Caller,
 ) -> BoxFuture<'a, Answer<()>> {
@@ -128,31 +128,29 @@ pub fn bind<'a>(
                 names.push(name.clone());
             }
         }
-        let change = Change::BindPaymentAccounts(BindPaymentAccounts { sale_id: event_id, names });
+        let change = Change::BindPaymentAccounts(BindPaymentAccounts { sale_id: event_id.0, names });
         node.change_for_organiser(&organiser, change).await
     })
 }
 
 /// Returns the accounts that the caller may bind. If the organiser has accounts of its own, only an operator can add a
 /// shared one, because that would avoid the platform's fee.
-fn available(node: &LocalNode, event_id: u64, organiser: &str, caller: &Caller) -> Vec<String> {
+fn available(node: &LocalNode, event_id: SaleId, organiser: &str, caller: &Caller) -> Vec<String> {
     let map = node.map();
     let defaults = node.providers().defaults(&map, organiser);
-    let bound = map.payment_bindings.get(&event_id);
-    let allowed = node.providers().allowed(&map, organiser, true);
-    let all = allowed.into_iter().map(str::to_owned);
-    all.filter(|name| {
+    let bound = map.payment_bindings.get(&event_id.0);
+    let mut names = Vec::from_iter(node.providers().allowed(&map, organiser, true).into_iter().map(str::to_owned));
+    names.retain(|name| {
         is_operator(caller) || defaults.contains(&name.as_str()) || bound.is_some_and(|it| it.contains(name))
-    })
-    .collect()
+    });
+    names
 }
 
 fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
-    let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
+    let mut usage = BTreeMap::<String, AccountUsage>::new();
     for payment in (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index)) {
         if payment.is_open {
-            let name = payment.provider.as_str().to_owned();
-            usage.entry(name).or_default().unfinished_payments += 1;
+            usage.entry(payment.provider.as_str().to_owned()).or_default().unfinished_payments += 1;
         }
         // A charge counts for the provider that collected it, which may differ from the payment's current one.
         for charge in &payment.charges {

@@ -123,12 +123,8 @@ fn merge(
     let (mut settings, mut secrets) = (stored::settings(account), Settings::new());
     for (name, value) in changes {
         let Some((_, field)) = fields.iter().find(|(it, _)| *it == name) else {
-            let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
-            return Err(Problem::bad_request(format!(
-                "settings: a {} account has only {}",
-                account.kind,
-                names.join(", ")
-            )));
+            let names = Vec::from_iter(fields.iter().map(|(name, _)| *name)).join(", ");
+            return Err(Problem::bad_request(format!("settings: a {} account has only {names}", account.kind)));
         };
         let invalid = |reason: &str| Err(Problem::bad_request(format!("{name}: {reason}")));
         let text = match value {

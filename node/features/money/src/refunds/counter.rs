@@ -14,8 +14,9 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
-use onsale_core::ids::{IdempotencyKey, OrderId};
+use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
+use onsale_domain::box_office;
 use onsale_domain::command::Service;
 use onsale_domain::orders::till::{Purpose, Tender};
 use onsale_units::{Message, message};
@@ -37,7 +38,7 @@ pub fn check_override(caller: &Caller, is_overridden: bool, reason: &str) -> Res
 }
 
 impl MoneyAdmin {
-    pub async fn refund_tender(&self, caller: &Caller, event_id: u64, method: Option<PaymentMethod>) -> Tender {
+    pub async fn refund_tender(&self, caller: &Caller, event_id: SaleId, method: Option<PaymentMethod>) -> Tender {
         Tender {
             defers_refund: method.is_none(),
             ..self.current_tender(caller, event_id, method.unwrap_or_default().into()).await
@@ -75,7 +76,7 @@ impl MoneyAdmin {
     async fn counter_refund(
         &self,
         caller: &Caller,
-        event_id: u64,
+        event_id: SaleId,
         order: OrderId,
         key: IdempotencyKey,
         request: CounterRefund,
@@ -94,14 +95,15 @@ impl MoneyAdmin {
             let own = node.query(event_id, move |sale, now_ms| {
                 sale.season(order).map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
             });
-            if let Some(own) = own.await?
-                && let (expected, Ok(mut total)) = (difference.take(), own)
-            {
-                total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
-                total.check(expected).map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
+            if let Some(own) = own.await? {
+                let expected = difference.take();
+                if let Ok(mut total) = own {
+                    total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
+                    total.check(expected).map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
+                }
             }
         }
-        let refund = Box::new(onsale_domain::box_office::CounterRefund {
+        let refund = Box::new(box_office::CounterRefund {
             order,
             places,
             terms: request.terms.into(),
@@ -109,14 +111,13 @@ impl MoneyAdmin {
             note,
             tender: self.refund_tender(caller, event_id, request.method).await,
         });
-        let command = Service::RefundAtCounter { ask: refund.clone() }.into();
+        let command = Service::RefundAtCounter { params: refund.clone() }.into();
         let result = node.command_as(seller(caller), event_id, key, command).await;
         let result = result.map_err(|refusal| reword(refusal, not_allowed(request.terms)))?;
         for PartRefund { event_id, places, .. } in others {
             // The reason stays with the event that the request names.
-            let note = None;
-            let ask = Box::new(onsale_domain::box_office::CounterRefund { places, note, ..(*refund).clone() });
-            let sent = node.command_as(seller(caller), event_id, key, Service::RefundAtCounter { ask }.into());
+            let part = Box::new(box_office::CounterRefund { places, note: None, ..(*refund).clone() });
+            let sent = node.command_as(seller(caller), event_id, key, Service::RefundAtCounter { params: part }.into());
             sent.await.map_err(retry_with_same_key(key))?;
         }
         Ok(node.with_places(result).await)
@@ -126,7 +127,7 @@ impl MoneyAdmin {
     pub fn void_or_cancel<'a>(
         &'a self,
         caller: &'a Caller,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         order: OrderId,
     ) -> BoxFuture<'a, Answer<Applied>> {
@@ -135,9 +136,7 @@ impl MoneyAdmin {
             let void_method = node.query(event_id, move |sale, now_ms| {
                 // An order that is already voided counts too, because a retry has to send the same command again.
                 let is_void = sale.till_entries(order).any(|entry| entry.purpose == Purpose::Void)
-                    || sale
-                        .quote_counter_refund(order, &[], onsale_domain::box_office::RefundTerms::Void, now_ms)
-                        .is_ok();
+                    || sale.quote_counter_refund(order, &[], box_office::RefundTerms::Void, now_ms).is_ok();
                 is_void.then(|| sale.counter_method(order).map(PaymentMethod::from))
             });
             let Some(method) = void_method.await? else {
@@ -178,7 +177,7 @@ fn not_allowed(terms: RefundTerms) -> Message {
 async fn other_parts(
     request: &CounterRefund,
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     order: OrderId,
     places: &[u16],
 ) -> Answer<Vec<PartRefund>> {

@@ -4,14 +4,14 @@
 use std::sync::Arc;
 
 use onsale_admin::LocalNode;
-use onsale_admin::commands::{retry_with_same_key, step};
+use onsale_admin::commands::{OPERATOR, retry_with_same_key, step};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::money::after_sale::SetReversalNote;
 use onsale_api::privacy::Person;
 use onsale_api::requests::{self, Note};
 use onsale_api::responses::Applied;
-use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::Envelope;
 
@@ -22,13 +22,12 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 }
 
 /// Returns `None` for an empty note.
-pub async fn encrypt(node: &LocalNode, event_id: u64, note: &str) -> Answer<Option<Arc<Envelope>>> {
+pub async fn encrypt(node: &LocalNode, event_id: SaleId, note: &str) -> Answer<Option<Arc<Envelope>>> {
     let person = Person { note: note.trim().into(), ..Person::default() };
     if person.note.is_empty() {
         return Ok(None);
     }
-    // A staff note belongs to no partner, which ID 0 stands for.
-    node.encrypt_person(event_id, PartnerId(0), &person).await.map(Some)
+    node.encrypt_person(event_id, OPERATOR, &person).await.map(Some)
 }
 
 impl MoneyAdmin {
@@ -45,7 +44,7 @@ impl MoneyAdmin {
             node.run_service(event_id, call.key, Service::NoteReversal { order, index: Some(index), note }).await?;
         // An erasure of no entries only triggers the purge.
         let purge = Service::EraseEnvelopes { numbers: Vec::new() };
-        node.run_service(event_id, IdempotencyKey(0), purge).await.map_err(retry_with_same_key(call.key))?;
+        node.run_service(event_id, IdempotencyKey::NONE, purge).await.map_err(retry_with_same_key(call.key))?;
         Ok(applied)
     }
 }
@@ -53,7 +52,7 @@ impl MoneyAdmin {
 /// Makes a refund whose command has no note, and then stores its reason. The refund stands even if that fails.
 pub async fn refund_with_note(
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     order: OrderId,
     key: IdempotencyKey,
     reason: &str,

@@ -1,8 +1,9 @@
 //! Refunds and cancels an order's tickets for staff, and keeps its after-sale records.
 
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
+use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::Answer;
+use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::money::after_sale::{
     GrantGoodwill, QuoteRefund, RecordReceipt, RefundOrder, ReviewUnusualOrders, VoidOrder,
 };
@@ -10,8 +11,10 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::{self, Goodwill, Receipt, TakeBack, VoidTickets};
 use onsale_api::responses::{Applied, Worth};
 use onsale_api::text::id_text;
-use onsale_core::ids::OrderId;
+use onsale_core::features::Feature;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::command::Service;
+use onsale_units::message;
 
 use crate::MoneyAdmin;
 use crate::refunds::notes;
@@ -48,6 +51,7 @@ impl MoneyAdmin {
         notes::refund_with_note(&self.node, event_id, order, call.key, &reason, refund).await
     }
 
+    /// Refunds an amount and leaves the tickets valid.
     async fn grant_goodwill(
         &self,
         call: &Call,
@@ -57,7 +61,16 @@ impl MoneyAdmin {
         requests::require_text("amount", &amount)?;
         let (operator, path) = (&call.caller.key_id, order_path(event_id, order, "goodwill"));
         tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, repeat, "goodwill refund requested");
-        let refund = self.refund_goodwill(event_id, call.key, order, &amount, repeat);
+        let refund = async {
+            let refuses_repeat = !repeat && Feature::RepeatedGoodwill.is_active_at(self.node.map().log_level());
+            let command = move |amount| Service::RefundAmount { order, amount, refuses_repeat };
+            match self.run_with_typed_amount(event_id, call.key, &amount, "left to refund", command).await {
+                Err(Refusal::Problem(problem)) if problem.reason == "REFERENCE_IN_USE" => {
+                    Err(conflict(message!("refund.repeated")))
+                }
+                answer => answer,
+            }
+        };
         notes::refund_with_note(&self.node, event_id, order, call.key, &reason, refund).await
     }
 
@@ -107,6 +120,6 @@ fn check_cancellation(
 }
 
 /// Returns the path of a request about an order, for the operator log.
-pub(crate) fn order_path(event_id: u64, order: OrderId, action: &str) -> String {
+pub(crate) fn order_path(event_id: SaleId, order: OrderId, action: &str) -> String {
     format!("/v1/events/{event_id}/orders/{}/{action}", id_text(order.0))
 }

@@ -18,7 +18,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
@@ -45,7 +45,7 @@ impl MoneyAdmin {
         call: &Call,
         ListEventRefundsOwed { event_id }: ListEventRefundsOwed,
     ) -> Answer<EventRefundsOwed> {
-        of_event(&self.node, &call.caller, event_id).await
+        owed_in(&self.node, &call.caller, event_id).await
     }
 
     async fn get_refund_owed(
@@ -58,13 +58,13 @@ impl MoneyAdmin {
 
     /// Lists the refunds owed in all of the caller's events, asking each event's leader.
     async fn list_refunds_owed(&self, call: &Call, _: ListRefundsOwed) -> Answer<RefundsOwed> {
-        let (node, user) = (&*self.node, &call.caller);
+        let (node, caller) = (&*self.node, &call.caller);
         // A finished event owes nothing.
         let (router, future) = (node.router().as_ref(), node.now_ms()..u64::MAX);
-        let active = onsale_engine::account::active_events(router, user.organiser.as_deref(), future, None).await;
-        let events = node.select_events(user, |index, own| active.unwrap_or_else(|| index.all(own)));
+        let active = onsale_engine::account::active_events(router, caller.organiser.as_deref(), future, None).await;
+        let events = node.select_events(caller, |index, own| active.unwrap_or_else(|| index.all(own)));
         let (mut events, unavailable) =
-            self.query_each_event(call, &events, "refunds-owed", move |id| of_event(node, user, id).boxed()).await?;
+            self.query_each_event(call, &events, "refunds-owed", move |id| owed_in(node, caller, id).boxed()).await?;
         events.retain(|event| event.count > 0);
         Ok(RefundsOwed { events, unavailable })
     }
@@ -75,12 +75,12 @@ impl MoneyAdmin {
         call: &Call,
         PayRefundOwed { event_id, order_id: order, body }: PayRefundOwed,
     ) -> Answer<Applied> {
-        let (node, user, amount) = (&*self.node, &call.caller, body.amount);
-        if !body.instead_of_partner && payable(node, user, event_id, order).await?.is_asked_of_partner {
+        let (node, caller, amount) = (&*self.node, &call.caller, body.amount);
+        if !body.instead_of_partner && payable(node, caller, event_id, order).await?.is_asked_of_partner {
             return Err(Problem::new(Reason::Forbidden, message!("till.partner")).into());
         }
-        let tender = self.current_tender(user, event_id, body.method.into()).await;
-        node.add_house_box_office(user).await?;
+        let tender = self.current_tender(caller, event_id, body.method.into()).await;
+        node.add_house_box_office(caller).await?;
         let command = Service::PayOut { order, amount, tender };
         let choices = Vec::from_iter(body.instead_of_partner.then_some("a refund is paid instead of its partner"));
         let organiser = node.event_entry(event_id)?.organiser;
@@ -97,7 +97,7 @@ impl MoneyAdmin {
 }
 
 /// Lists the refunds that the caller can pay out in one event.
-async fn of_event(node: &LocalNode, caller: &Caller, event_id: u64) -> Answer<EventRefundsOwed> {
+async fn owed_in(node: &LocalNode, caller: &Caller, event_id: SaleId) -> Answer<EventRefundsOwed> {
     let (own_partner, scope) = (seller(caller).0, node.order_scope(caller));
     let select = move |sale: &Sale, _: u64| {
         let sees_only_own_orders = scope.is_some_and(|scope| scope.is_confined(sale));
@@ -109,7 +109,7 @@ async fn of_event(node: &LocalNode, caller: &Caller, event_id: u64) -> Answer<Ev
                 || sale.refunding_counter(order).is_some()
                 || sale.till_entries(order).next().is_some();
             // Clerks always see their own partner's debts. They see other counter refunds unless they are limited to
-            // their own orders, but never another partner's lease (seats assigned to it for offline sale).
+            // their own orders, but never another partner's lease.
             partner == own_partner
                 || (is_refunded_at_counter
                     && !sees_only_own_orders
@@ -120,8 +120,7 @@ async fn of_event(node: &LocalNode, caller: &Caller, event_id: u64) -> Answer<Ev
     // An event is not archived while it owes refunds, so `|_| false` skips an archived one.
     let (mut owed, contacts) = read(node, event_id, |_| false, select).await?;
     owed.event = till_event(node, event_id)?;
-    let is_masked = !caller.role.may(Right::ReadPersonal);
-    let decryptor = node.decryptor(event_id).masked_if(is_masked);
+    let decryptor = node.decryptor(event_id).masked_if(!caller.role.may(Right::ReadPersonal));
     if !decryptor.is_masked() && contacts.iter().any(Option::is_some) {
         node.audit_read(event_id, DisclosureKind::List).await?;
     }
@@ -173,14 +172,11 @@ fn describe_refund(sale: &Sale, order: OrderId) -> Option<RefundOwed> {
 }
 
 /// Returns an order's refund, and whether the caller should leave it to another partner.
-async fn payable(node: &LocalNode, caller: &Caller, event_id: u64, order: OrderId) -> Answer<RefundOwed> {
+async fn payable(node: &LocalNode, caller: &Caller, event_id: SaleId, order: OrderId) -> Answer<RefundOwed> {
     let partner = seller(caller).0;
-    let found = node
-        .query(event_id, move |sale, _| {
-            let amount = sale.payable_at_till(order, partner);
-            describe_refund(sale, order)
-                .map(|refund| RefundOwed { is_asked_of_partner: amount < refund.amount, ..refund })
-        })
-        .await?;
-    Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
+    let found = node.query(event_id, move |sale, _| {
+        let amount = sale.payable_at_till(order, partner);
+        describe_refund(sale, order).map(|refund| RefundOwed { is_asked_of_partner: amount < refund.amount, ..refund })
+    });
+    Ok(found.await?.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
 }

@@ -7,7 +7,7 @@ use onsale_api::ledger::format_amount;
 use onsale_api::operations::money::payments::{GetPayment, ManualRefundMethod, RecordManualRefund, RetryStoppedRefund};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{requests, responses};
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::{Charge, ChargeName, Payment};
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
@@ -21,7 +21,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::record_manual_refund);
 }
 
-async fn payment(node: &LocalNode, event_id: u64, order: OrderId) -> Answer<Payment> {
+async fn payment(node: &LocalNode, event_id: SaleId, order: OrderId) -> Answer<Payment> {
     let found = node.query(event_id, move |sale, _| sale.payment(order).cloned()).await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownPayment))?)
 }
@@ -73,14 +73,15 @@ impl MoneyAdmin {
         // The sale reports several causes as a refused amount, so work out which one applies.
         explain(self.node.choose_unsafely(&organiser, choice.as_slice(), command).await, |max| {
             let outside = charge.outside_refunds();
+            let show = |amount| format_amount(amount, charge.money.currency());
             let mut recorded = outside.manual.iter().chain(&outside.refunds).map(|(_, it)| it);
             if let Some(earlier) = recorded.find(|it| !reference.is_empty() && it.reference == reference) {
-                message!("payments.reference", format_amount(earlier.amount, charge.money.currency()))
+                message!("payments.reference", show(earlier.amount))
             } else if at_provider && !request.force && outside.reported() > 0 {
                 format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                format_amount(outside.reported(), charge.money.currency())
+                show(outside.reported())
             )
             .into()
             } else if !at_provider && max < charge.owed() {
@@ -90,7 +91,7 @@ impl MoneyAdmin {
                 "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first"
                     .into()
             } else {
-                message!("payments.most", format_amount(max, charge.money.currency()))
+                message!("payments.most", show(max))
             }
         })
     }
@@ -131,8 +132,7 @@ fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> Message) -> A
         && problem.reason == "AMOUNT_NOT_ALLOWED"
     {
         // `in_the_way` holds the rejection's details, in which `most` is the highest amount allowed.
-        let details = &mut problem.in_the_way;
-        let max = details.remove("most").and_then(|text| text.parse().ok()).unwrap_or(0);
+        let max = problem.in_the_way.remove("most").and_then(|text| text.parse().ok()).unwrap_or(0);
         problem.detail = describe(max);
         if max == 0 {
             return Err(Problem::new(Reason::Conflict, problem.detail.clone()).into());

@@ -9,6 +9,7 @@ use onsale_admin::routes::Call;
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::money::till::TillEvent;
 use onsale_api::problem::Problem;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_map::SaleEntry;
@@ -19,7 +20,7 @@ use crate::MoneyAdmin;
 const CONCURRENCY: usize = 16;
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(crate) fn till_event(node: &LocalNode, event_id: u64) -> Result<TillEvent, Problem> {
+pub(crate) fn till_event(node: &LocalNode, event_id: SaleId) -> Result<TillEvent, Problem> {
     let entry = node.event_entry(event_id)?;
     let start_ms = entry.starts_at_ms;
     Ok(TillEvent {
@@ -38,19 +39,18 @@ impl MoneyAdmin {
         call: &Call,
         events: &[SaleEntry],
         route: &str,
-        local: impl Fn(u64) -> BoxFuture<'a, Answer<T>>,
+        local: impl Fn(SaleId) -> BoxFuture<'a, Answer<T>>,
     ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
         let (mut all, mut unavailable) = (Vec::new(), Vec::new());
         for chunk in events.chunks(CONCURRENCY) {
             let mut reads = Vec::new();
             for event in chunk {
-                reads.push(self.read_event(call, event, route, local(event.sale_id)));
+                reads.push(self.read_event(call, event, route, local(SaleId(event.sale_id))));
             }
-            let reads = join_all(reads).await;
-            for (event, read) in chunk.iter().zip(reads) {
+            for (event, read) in chunk.iter().zip(join_all(reads).await) {
                 match read? {
                     Some(found) => all.push(found),
-                    None => unavailable.push(till_event(&self.node, event.sale_id)?),
+                    None => unavailable.push(till_event(&self.node, SaleId(event.sale_id))?),
                 }
             }
         }
@@ -79,7 +79,7 @@ impl MoneyAdmin {
 /// Reads an event at its leader. For an archived event, returns the default unless `is_relevant` accepts its summary.
 pub(crate) async fn read<T: Default + Send + 'static>(
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     is_relevant: impl FnOnce(&ArchiveSummary) -> bool + Send + 'static,
     read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
 ) -> Answer<T> {

@@ -1,4 +1,5 @@
-//! The open cash sessions that this node has seen, so that money reaches its drawer while an organiser cannot be read.
+//! The open cash sessions that this node has seen, so that payments still get their session while the organiser is
+//! unavailable.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -23,8 +24,7 @@ impl KnownTills {
             if tills.len() >= SESSIONS_MAX {
                 tills.pop_first();
             }
-            let organiser = owner.to_owned();
-            tills.insert(session.id, Till { organiser, session });
+            tills.insert(session.id, Till { organiser: owner.to_owned(), session });
         }
     }
 

@@ -10,7 +10,7 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operation::Id;
 use onsale_api::operations::money::till::{
-    CashRecord, CloseCashSession, EventTakings, GetTillReport, JoinTill, ListTills, OpenCashSession, PaymentMethod,
+    CashRecord, CloseCashSession, GetTillReport, JoinTill, ListTills, OpenCashSession, PaymentMethod,
     RecordCashMovement, TakingsQuery, TillList, TillReport, TillSession,
 };
 use onsale_api::problem::{Problem, Reason};
@@ -69,7 +69,7 @@ impl MoneyAdmin {
         }
         tills.sort_by_key(|till| Reverse(till.session.id));
         let is_open = |till: &Till| till.session.closing().is_none();
-        let (open, closed): (Vec<Till>, Vec<Till>) = tills.into_iter().partition(is_open);
+        let (open, closed): (Vec<_>, Vec<_>) = tills.into_iter().partition(is_open);
         let view = |till| view(node, till);
         Ok(TillList {
             current: current(&open, caller).map(|till| id_text(till.session.id)),
@@ -102,8 +102,7 @@ impl MoneyAdmin {
         if self.node.other_owner(&organiser, &query).await.is_some() {
             return Err(rejected(MapRejection::BadValue).into());
         }
-        let session = session.into();
-        self.append_step(call, Till { organiser, session }, step).await
+        self.append_step(call, Till { organiser, session: session.into() }, step).await
     }
 
     async fn join_till(&self, call: &Call, JoinTill { till_id: Id(id) }: JoinTill) -> Answer<TillSession> {
@@ -159,8 +158,8 @@ impl MoneyAdmin {
             let problem = Problem::new(Reason::TillChanged, message!("till.changed"));
             return Err(problem.with("expected", expected).into());
         }
-        let is_final = Feature::FinalClosings.is_active_at(self.node.map().log_level());
-        let counted = Some(report.counted()).filter(|it| is_final && it.len() <= tills::COUNTED_EVENTS_MAX);
+        let records_counts = Feature::FinalClosings.is_active_at(self.node.map().log_level());
+        let counted = Some(report.counted()).filter(|it| records_counts && it.len() <= tills::COUNTED_EVENTS_MAX);
         let step = Step { amount, expected, counted, note, ..self.till_step(call, Action::Close) };
         self.append_step(call, till, step).await
     }
@@ -175,14 +174,13 @@ impl MoneyAdmin {
             after_closing = Box::pin(self.all_takings(call, &query)).await?.events;
         }
         let session = view(&self.node, &till);
-        let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) = all.events.into_iter().partition(|it| {
+        let (events, not_counted): (Vec<_>, Vec<_>) = all.events.into_iter().partition(|it| {
             (&it.currency, it.decimals, it.event.test_mode) == (&session.currency, session.decimals, session.test_mode)
         });
         let cash = events.iter().flat_map(|event| &event.totals).filter(|total| total.method == PaymentMethod::Cash);
         let (cash_taken, cash_paid_out) =
             cash.fold((0_i64, 0_i64), |(taken, paid), total| (taken + total.taken, paid + total.paid_out));
         let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
-        // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
         let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
         // A reset deletes test payments, but a closed session keeps the amount with which it was closed.
         let may_be_reset = session.test_mode && cash_taken == 0 && cash_paid_out == 0;
@@ -225,8 +223,7 @@ impl MoneyAdmin {
         ];
         // Colleagues who join the session handle money as its partner.
         self.node.add_house_box_office(&call.caller).await?;
-        let command = Service::AppendToTill { change };
-        self.node.write_record(owner, command, &errors).await?;
+        self.node.write_record(owner, Service::AppendToTill { change }, &errors).await?;
         self.known_tills.update(owner, appended.into());
         let stored = self.find_till_from(&call.caller, owner, till.session.id).await;
         // The step has taken effect, so an error must not suggest otherwise.

@@ -23,8 +23,7 @@ use onsale_domain::orders::till::{Purpose, TillEntry, counter_of};
 use onsale_engine::archive::ArchiveSummary;
 
 use super::clerk_name;
-use super::events::read;
-use crate::till::events::till_event;
+use super::events::{read, till_event};
 use crate::{MoneyAdmin, currency};
 
 const PAYMENTS_MAX: usize = 500;
@@ -39,11 +38,11 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 impl MoneyAdmin {
     /// Returns the takings of all of the caller's events, asking each event's leader.
     pub(super) async fn all_takings(&self, call: &Call, query: &TakingsQuery) -> Answer<Takings> {
-        let (node, user) = (&*self.node, &call.caller);
-        let (mut period_ms, own) = (query.period().at(&Zone::default())?, user.organiser.as_deref());
+        let (node, caller) = (&*self.node, &call.caller);
+        let (mut period_ms, own) = (query.period().at(&Zone::default())?, caller.organiser.as_deref());
         let (mut session, mut organiser) = (None, String::new());
         if let Some(id) = query.session()? {
-            let till = self.find_till(user, id).await?;
+            let till = self.find_till(caller, id).await?;
             let opened_ms = till.session.steps.first().map_or(0, |step| step.at_ms);
             period_ms = opened_ms.saturating_sub(SLACK_MS)..u64::MAX;
             (session, organiser) = (Some(till.session), till.organiser);
@@ -59,7 +58,7 @@ impl MoneyAdmin {
         let params = serde_urlencoded::to_string(query).expect("the query has only strings");
         let route = format!("takings?{params}");
         let (mut events, unavailable) = self
-            .query_each_event(call, &events, &route, move |id| of_session(node, user, id, query, session).boxed())
+            .query_each_event(call, &events, &route, move |id| event_takings(node, caller, id, query, session).boxed())
             .await?;
         events.retain(|event| !event.totals.is_empty());
         Ok(Takings { events, unavailable })
@@ -75,7 +74,7 @@ impl MoneyAdmin {
             let organiser = self.node.event_entry(event_id)?.organiser;
             session = Some(self.find_till_from(&call.caller, &organiser, id).await?.session);
         }
-        of_session(&self.node, &call.caller, event_id, &query, session.as_deref()).await
+        event_takings(&self.node, &call.caller, event_id, &query, session.as_deref()).await
     }
 
     async fn get_takings(&self, call: &Call, GetTakings { query }: GetTakings) -> Answer<Takings> {
@@ -83,10 +82,10 @@ impl MoneyAdmin {
     }
 }
 
-async fn of_session(
+async fn event_takings(
     node: &LocalNode,
     caller: &Caller,
-    event_id: u64,
+    event_id: SaleId,
     query: &TakingsQuery,
     till: Option<&Session>,
 ) -> Answer<EventTakings> {
@@ -119,8 +118,9 @@ async fn of_session(
         summary.till_period_ms.is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
     let is_visible = move |at_ms| organiser.as_deref().is_none_or(|name| name == event.organiser_at(at_ms));
-    let closed_at = till.map_or(usize::MAX, |it| it.payments_max(SaleId(event_id)));
-    let ranks = if query.after_closing { closed_at..usize::MAX } else { 0..closed_at };
+    // A closed session has counted the oldest of its entries. Any others were recorded after its closing.
+    let counted = till.map_or(usize::MAX, |it| it.payments_max(event_id));
+    let ranks = if query.after_closing { counted..usize::MAX } else { 0..counted };
     let sum = move |sale: &Sale, _| {
         let wanted = sale.all_till_entries().filter(|it| is_wanted(it, sale.date_of(it.at_ms)));
         add_up(sale, &select(wanted, ranks), is_visible)
@@ -225,8 +225,7 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bo
         these_takings,
         other_takings: all - these_takings,
         refunds_owed,
-        // This is the remainder that nothing else explains. If the tills took 1,000 and owe 100 in refunds, the ledger
-        // should show 900. If it shows 850, this is -50.
+        // The remainder that nothing else explains.
         outside_tills: ledger - all + refunds_owed,
         ledger,
     }

@@ -14,6 +14,7 @@ use onsale_api::call::{Answer, Refusal};
 use onsale_audit::log::event_of;
 use onsale_backup::Store;
 use onsale_backup::service::BackupService;
+use onsale_core::ids::SaleId;
 use onsale_map::{GroupId, ROOT_GROUP};
 use tokio::time::{Instant, sleep};
 
@@ -27,7 +28,6 @@ impl PlatformAdmin {
         Box::pin(async move {
             let period = Duration::from_secs(backup.config.checkpoint_every_s.into());
             let cluster = &self.node.parts.cluster;
-            let leads = |group| cluster.leader(group) == Some(cluster.node_id());
             // When each group's tree heads are due, and the store and size of the last checkpoint.
             let (mut due, mut written) = (BTreeMap::new(), None);
             while !*self.node.parts.leaving.borrow() {
@@ -39,7 +39,7 @@ impl PlatformAdmin {
                 };
                 let now = Instant::now();
                 for group in Vec::from_iter(self.node.map().groups.keys().copied()) {
-                    if leads(group) && due.get(&group).is_none_or(|at| *at <= now) {
+                    if self.leads_group(group) && due.get(&group).is_none_or(|at| *at <= now) {
                         match self.record_changed_heads(group).await {
                             Ok(()) => _ = due.insert(group, now + period),
                             Err(refusal) => warn(&refusal),
@@ -47,7 +47,7 @@ impl PlatformAdmin {
                     }
                 }
                 let current = Some((store.to_string(), cluster.audit_log().len()));
-                if leads(ROOT_GROUP) && written != current {
+                if self.leads_group(ROOT_GROUP) && written != current {
                     match self.write_checkpoint(store).await {
                         Ok(()) => written = current,
                         Err(refusal) => warn(&refusal),
@@ -68,16 +68,17 @@ impl PlatformAdmin {
         let log = self.node.parts.cluster.audit_log();
         let recorded_ms = blocking(move || {
             let heads = log.iter().filter_map(|it| Some((event_of(&it.tree_head.as_ref()?.log_name)?, it.at_ms)));
-            heads.collect::<BTreeMap<u64, u64>>()
+            heads.collect::<BTreeMap<SaleId, u64>>()
         });
         let (recorded_ms, map, mut unchanged) = (recorded_ms.await?, self.node.map(), BTreeSet::new());
-        for (id, event) in &map.sales {
+        for event in map.sales.values() {
+            let id = SaleId(event.sale_id);
             if event.group == group
-                && let Ok(replica) = self.node.leading_replica(*id)
+                && let Ok(replica) = self.node.leading_replica(id)
                 && let Some((_, last_ms)) = replica.archived_audit_period_ms().await
-                && recorded_ms.get(id).is_some_and(|at_ms| last_ms < *at_ms)
+                && recorded_ms.get(&id).is_some_and(|at_ms| last_ms < *at_ms)
             {
-                unchanged.insert(*id);
+                unchanged.insert(id);
             }
         }
         self.record_tree_heads_of(group, |id| !unchanged.contains(&id)).await.map(drop)

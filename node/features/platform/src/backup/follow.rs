@@ -1,4 +1,4 @@
-//! Makes this node ship to the destination in the cluster map.
+//! Keeps this node's backup writing to the destination in the cluster map, unless its configuration file has one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +31,7 @@ impl PlatformAdmin {
     }
 
     pub(super) async fn follow_backup(&self, service: &BackupService) {
-        let mut followed = self.node.backup.followed.lock().await;
+        let mut followed = self.node.backup.applied.lock().await;
         let settings = self.node.map().backup.clone();
         let Some(settings) = settings.filter(|it| followed.settings.as_ref() != Some(it)) else { return };
         let switched = self.switch_backup(service, &settings, &mut followed.running).await;

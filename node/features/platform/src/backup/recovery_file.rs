@@ -1,4 +1,4 @@
-//! Issues the recovery file, and knows whether the last one still opens the backup.
+//! Issues the recovery file, which has the location and the keys that restore the backup on a new server.
 
 use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};

@@ -16,6 +16,8 @@ use onsale_log::v1::PutBackup;
 use prost::Message as _;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The encrypted secrets are the backup's key in hex, followed by the bucket's secret access key.
+const KEY_HEX_DIGITS: usize = 64;
 
 pub(crate) fn encrypt(destination: Destination, master: &MasterKeys) -> Option<PutBackup> {
     let Destination { settings, key } = destination;
@@ -36,7 +38,7 @@ pub(crate) fn encrypt(destination: Destination, master: &MasterKeys) -> Option<P
 
 pub(crate) fn decrypt(stored: &PutBackup, master: &MasterKeys) -> anyhow::Result<Destination> {
     let secrets = master.decrypt_secret(&backup_context(stored), &stored.encrypted_secrets);
-    let parts = secrets.as_deref().and_then(|it| it.split_at_checked(64));
+    let parts = secrets.as_deref().and_then(|it| it.split_at_checked(KEY_HEX_DIGITS));
     let (key, secret) =
         parts.context("the master key does not open the backup's settings. See `onsale ctl master-key show`")?;
     Ok(Destination {

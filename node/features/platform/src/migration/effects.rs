@@ -1,5 +1,4 @@
-//! Lists, for each feature of a log level (a version of the replicated log's rules), the existing events that behave
-//! differently once it is active.
+//! Lists, for each feature of a log level, the existing events that behave differently once it is active.
 
 use onsale_api::responses::BehaviourChange;
 use onsale_core::features::Feature;
@@ -28,7 +27,6 @@ pub fn changes(from: Level, to: Level, event: Option<(&Sale, &SaleEntry)>) -> Ve
     changes
 }
 
-/// Returns how a feature changes existing events.
 #[rustfmt::skip] // A table.
 fn effects(feature: Feature) -> Vec<Effect> {
     use Feature::*;
@@ -45,50 +43,35 @@ fn effects(feature: Feature) -> Vec<Effect> {
         | EmailChanges | CounterSections | ImportedPasses | PlanRevisions | PartnerFeed | PartnerReferences => vec![],
         // Existing events and price lists keep their behaviour.
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
-        SafeDefaults => vec![],
-        KeptStandingPlaces => vec![],
+        // No existing event is listed for these either.
+        SafeDefaults | KeptStandingPlaces | LateSales | Presale | ImportMappings | FairRooms | UndoneCardDates
+        | ProvisionalDates | AwaitedMailServer | VerifiedSignOn | TransfersOutlastDowntime | DailyQuotas
+        | SuspendedTickets | TicketsPerUse | OpeningNeedsPrices | HiddenGiftCodes | ProviderComparison | RestatedEdits
+        | LostSeasonParts | SuppressedAddresses | RetriedWebhooks | AllLateRecipients | ReservedVouchers | RefundPayees
+        | FinalClosings | BlockedReservations | MovedReservations | AbandonedTransfers | RepeatedGoodwill
+        | PlatformIbans | CheaperPlaces | KeptPasses => vec![],
         KeyedTicketNumbers => when(|sale, _| is_in_use(sale)),
-        LateSales => vec![],
         DepartedTrips => when(|sale, _| is_selling(sale) && sale.inventory().line.as_ref().is_some_and(|it| !it.minutes.is_empty())),
-        Presale => vec![],
         AddOnDoors => when(|sale, _| is_in_use(sale) && sale.has_add_on_door()),
         EmptyConditions => when(|sale, _| {
             is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())
         }),
-        ImportMappings => vec![],
-        FairRooms => vec![],
-        BuyersAcrossEvents => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
+        BuyersAcrossEvents | UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.has_person_limits()),
         NamedVisitors => when(|sale, _| is_selling(sale) && sale.is_high_demand()),
         QueueQuotas => when(|sale, _| {
             is_selling(sale) && sale.room().is_some() && !sale.rules().channels.is_empty()
         }),
-        UndoneCardDates => vec![],
         CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
-        ResalesWithinLimit => when(|sale, _| resells(sale) && sale.limits_inboxes()),
+        ResalesWithinLimit => when(|sale, _| resells(sale) && sale.has_person_limits()),
         PartnersAwaitedCap => when(|sale, _| {
             is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)
         }),
-        UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
-        ProvisionalDates => vec![],
         ExpiringTexts => when(|sale, _| sale.text_terms().next().is_some()),
         RetentionByOrder => when(|sale, _| {
             (sale.membership_plan().is_some() || !sale.slots().is_empty()) && sale.vault().live_count() > 0
         }),
-        AwaitedMailServer => vec![],
-        VerifiedSignOn => vec![],
-        TransfersOutlastDowntime => vec![],
-        DailyQuotas => vec![],
-        SuspendedTickets | TicketsPerUse | OpeningNeedsPrices | HiddenGiftCodes => vec![],
-        ProviderComparison | RestatedEdits | LostSeasonParts => vec![],
-        SuppressedAddresses | RetriedWebhooks => vec![],
-        AllLateRecipients => vec![],
-        ReservedVouchers => vec![],
-        RefundPayees => vec![],
         UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
         ImportedRefunds => when(|sale, _| sale.orders().any(|it| sale.is_imported(it.id))),
-        FinalClosings => vec![],
-        BlockedReservations | MovedReservations => vec![],
-        AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 
         PracticeTransfers => when(|sale, _| {
@@ -128,30 +111,22 @@ fn effects(feature: Feature) -> Vec<Effect> {
         AnySpelling | QuotesFindSections | AllInPrices | VoucherSales | LeaseLimits =>
             when(|sale, _| is_selling(sale) && sale.price_list().is_some()),
         ChargeableAmounts => when(|sale, _| sale.price_step(None) > 1),
-        LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement =>
+        LateMoneyIsRefunded | PaymentDescriptions | PaymentRefusals | RefundFailures | DisputeSettlement
+        | PartialDisputes =>
             when(|sale, _| sale.payment_slot_count() > 0),
-        NewTicketNumbers => when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
-        SeasonCards => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
+        SeasonCards | SeasonReturns => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
         SeasonDisputes =>
             when(|sale, _| sale.payment_slot_count() > 0 && sale.orders().any(|it| sale.season(it.id).is_some())),
-        Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms =>
+        Reversals | NetOrderPrices | TicketRefundDeadlines | ExcusedReturns | OccupiedPlaces | ExchangesKeepTerms
+        | NewTicketNumbers | ExchangeAtPublicPrice =>
             when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
         UnsoldLeaseTickets => when(|sale, _| !sale.after_sale_header().leases.is_empty()),
-        ResaleLimits | ResalePremiums => when(|sale, _| resells(sale)),
+        ResaleLimits | ResalePremiums | GiftOrResale | ResaleTurns => when(|sale, _| resells(sale)),
         StoredInvoices | TicketNotifications => when(|sale, _| notifies(sale)),
         RetryLists => vec![
             ("An email or SMS that failed is retried without delaying other orders.", |sale, _| notifies(sale)),
         ],
-        PartialDisputes => when(|sale, _| sale.payment_slot_count() > 0),
         OrganiserTax => when(|sale, entry| !entry.organiser.is_empty() && sale.price_list().is_some()),
-        GiftOrResale => when(|sale, _| resells(sale)),
-        RepeatedGoodwill => vec![],
-        ExchangeAtPublicPrice => when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
-        SeasonReturns => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
-        PlatformIbans => vec![],
-        CheaperPlaces => vec![],
-        ResaleTurns => when(|sale, _| resells(sale)),
-        KeptPasses => vec![],
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }

@@ -5,18 +5,19 @@ use std::sync::Arc;
 use onsale_api::call::Answer;
 use onsale_api::price_list;
 use onsale_core::features::Feature;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::SaleId;
 use onsale_core::orders::PriceList;
 use onsale_core::rejection::Phase;
 use onsale_domain::command::Command;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_events::timed_key;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::PlatformAdmin;
 
 impl PlatformAdmin {
     /// Gives an event the corrected list as a new version. Holds and orders keep their prices.
-    pub(super) async fn close_empty_conditions(&self, event_id: u64) -> Answer<()> {
+    pub(super) async fn close_empty_conditions(&self, event_id: SaleId) -> Answer<()> {
         if !Feature::EmptyConditions.is_active_at(self.node.map().log_level()) {
             return Ok(());
         }
@@ -34,7 +35,7 @@ impl PlatformAdmin {
             // A new leader may not have applied the last change of the list yet.
             let latest = self.node.query(event_id, |sale, _| sale.price_list().map(|(version, _)| version));
             if latest.await? == Some(version) {
-                let key = IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(hash));
+                let key = timed_key(self.node.confirmed_ms(), hash);
                 self.node.command(event_id, key, Command::SetPrices(Arc::new(list))).await?;
             }
         }

@@ -1,4 +1,4 @@
-//! Runs the jobs of one event. A sale adopts its group's log level only with its next command, so the last job sends
+//! Migrates one event. A sale adopts its group's log level only with its next command, so the last job sends
 //! an idle one a command that changes nothing else.
 
 use std::sync::Arc;
@@ -19,14 +19,13 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 impl PlatformAdmin {
     /// Runs an event's jobs if this node leads it. Returns whether the local replica has their results.
-    pub(super) async fn migrate_event(&self, event_id: u64) -> Answer<bool> {
-        let cluster = &self.node.parts.cluster;
-        let Some(replica) = self.node.router().assigned_replica(SaleId(event_id)) else { return Ok(true) };
+    pub(super) async fn migrate_event(&self, event_id: SaleId) -> Answer<bool> {
+        let Some(replica) = self.node.router().assigned_replica(event_id) else { return Ok(true) };
         // The background jobs take care of it once it is unfrozen.
         if matches!(replica.level().await, Err(ReadFailure::Frozen)) {
             return Ok(true);
         }
-        if cluster.leader(replica.group()) == Some(cluster.node_id()) {
+        if self.leads_group(replica.group()) {
             let synced = self.repair_schedule(event_id).await;
             self.adopt_level(&replica).await?;
             // Once the dates are stored, what remains is the time zone and the test mode, which the background retries.
@@ -59,8 +58,8 @@ impl PlatformAdmin {
                 if !is_done && !sales.peak_load().is_on() {
                     let jobs = async {
                         self.adopt_level(&sale).await?;
-                        self.close_empty_conditions(sale.id().0).await?;
-                        self.money.record_earlier_holders(sale.id().0).await
+                        self.close_empty_conditions(sale.id()).await?;
+                        self.money.record_earlier_holders(sale.id()).await
                     };
                     is_done = matches!(timeout(INTERVAL, jobs).await, Ok(Ok(())));
                 }
@@ -75,7 +74,7 @@ impl PlatformAdmin {
 
     async fn adopt_level(&self, replica: &SaleHandle) -> Answer<()> {
         if !self.has_served_level(replica).await? {
-            self.node.command(replica.id().0, IdempotencyKey(0), Command::ExpireHolds).await?;
+            self.node.command(replica.id(), IdempotencyKey::NONE, Command::ExpireHolds).await?;
         }
         Ok(())
     }

@@ -23,11 +23,10 @@ const KEEP_FOR: Duration = Duration::from_secs(3_600);
 impl PlatformAdmin {
     /// Finishes migrations and interrupted creations of organisers whenever this node leads the root group.
     pub(super) async fn maintain_organisers(self: Arc<Self>) {
-        let cluster = &self.node.parts.cluster;
         let mut migrated_at = BTreeMap::new();
         loop {
             sleep(INTERVAL).await;
-            if cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) || cluster.is_migrating() {
+            if !self.leads_group(ROOT_GROUP) || self.node.parts.cluster.is_migrating() {
                 continue;
             }
             for organiser in self.unfinished_organisers() {

@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use onsale_admin::commands::step;
 use onsale_api::call::Answer;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::event::directory::RuleSlots;
 use onsale_domain::event::schedule::Schedule;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_events::schedule::schedule_of;
+use onsale_events::timed_key;
 use onsale_map::{GroupId, SaleState};
 use prost::Message as _;
 use tokio::time::{sleep, timeout};
@@ -29,12 +30,11 @@ const PAUSE_PER_EVENT: Duration = Duration::from_millis(1);
 impl PlatformAdmin {
     /// Adjusts the prices and the policy to the start time in the map. Call this before `sync_schedule`, which marks
     /// the work as done.
-    pub(crate) async fn sync_files(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn sync_files(&self, event_id: SaleId) -> Answer<()> {
         let entry = self.node.event_entry(event_id)?;
-        // Each attempt compares states afresh, so it needs its own idempotency key. As in a UUIDv7, the top 48 bits are
-        // the time.
+        // Each attempt compares states afresh, so it needs its own idempotency key.
         let hash = xxh3_64(&entry.to_describe_change().encode_to_vec());
-        let key = IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(hash));
+        let key = timed_key(self.node.confirmed_ms(), hash);
         if let Some((stored, slots)) = self.events.price_slots(event_id, entry.starts_at_ms).await? {
             let list = Arc::new(RuleSlots::apply(&slots, &stored));
             if list.list != stored.list {
@@ -59,18 +59,18 @@ impl PlatformAdmin {
         let mut version = cluster.map_version();
         // `synced` has the schedule last given to each sale, sorted by ID. `complete_for` is the map version and the
         // led groups of the last round in which every sale was synced. No work is needed until those change.
-        let (mut synced, mut complete_for) = (Vec::<(u64, Schedule)>::new(), None);
+        let (mut synced, mut complete_for) = (Vec::<(SaleId, Schedule)>::new(), None);
         loop {
             sleep((PAUSE_PER_EVENT * synced.len() as u32).clamp(PAUSE_MIN, PAUSE_MAX)).await;
             let current = (cluster.map().version, self.scheduled_groups());
             if complete_for.as_ref() != Some(&current) {
-                let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(&current.1));
+                let (_, groups) = &current;
+                let (before, wanted) = (std::mem::take(&mut synced), self.schedules_in(groups));
                 complete_for = Some(current);
                 for (event_id, schedule) in wanted {
                     let position = before.binary_search_by_key(&event_id, |(id, _)| *id);
-                    // Skip a sale whose schedule is unchanged since it was last synced.
-                    if position.is_ok_and(|at| before[at].1 == schedule) || self.repair_schedule(event_id).await.is_ok()
-                    {
+                    let is_unchanged = position.is_ok_and(|at| before[at] == (event_id, schedule));
+                    if is_unchanged || self.repair_schedule(event_id).await.is_ok() {
                         synced.push((event_id, schedule));
                     } else {
                         complete_for = None;
@@ -85,21 +85,19 @@ impl PlatformAdmin {
 
     /// Returns the groups that this node leads, or none while it cannot set schedules.
     fn scheduled_groups(&self) -> Vec<GroupId> {
-        let cluster = &self.node.parts.cluster;
-        let is_able = cluster.ready();
-        let leads = |group: &GroupId| is_able && cluster.leader(*group) == Some(cluster.node_id());
-        cluster.map().groups.keys().copied().filter(leads).collect()
+        let is_ready = self.node.parts.cluster.ready();
+        self.node.map().groups.keys().copied().filter(|group| is_ready && self.leads_group(*group)).collect()
     }
 
-    fn schedules_in(&self, groups: &[GroupId]) -> Vec<(u64, Schedule)> {
+    fn schedules_in(&self, groups: &[GroupId]) -> Vec<(SaleId, Schedule)> {
         let map = self.node.map();
         let entries =
             map.sales.values().filter(|entry| entry.state != SaleState::Reserved && groups.contains(&entry.group));
-        entries.map(|entry| (entry.sale_id, schedule_of(entry))).collect()
+        entries.map(|entry| (SaleId(entry.sale_id), schedule_of(entry))).collect()
     }
 
     /// Returns the sale's schedule and that of the map, unless the map must not be copied.
-    async fn schedules_to_sync(&self, event_id: u64) -> Answer<Option<(Option<Schedule>, Schedule)>> {
+    async fn schedules_to_sync(&self, event_id: SaleId) -> Answer<Option<(Option<Schedule>, Schedule)>> {
         let (replica, version) = (self.node.replica(event_id)?, self.node.event_entry(event_id)?.details.version);
         let is_owner = replica.read_or_cached(
             |sale, _| sale.extensions().directory_entry.is_some(),
@@ -116,11 +114,11 @@ impl PlatformAdmin {
     }
 
     /// Returns whether this node's replica needs no schedule from the map.
-    pub(super) async fn has_schedule(&self, event_id: u64) -> Answer<bool> {
+    pub(super) async fn has_schedule(&self, event_id: SaleId) -> Answer<bool> {
         Ok(self.schedules_to_sync(event_id).await?.is_none_or(|(stored, wanted)| stored == Some(wanted)))
     }
 
-    pub(super) async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
+    pub(super) async fn repair_schedule(&self, event_id: SaleId) -> Answer<()> {
         let _guard = self.node.event_locks.lock(event_id).await;
         let Some((stored, wanted)) = self.schedules_to_sync(event_id).await? else { return Ok(()) };
         if wanted.moves > stored.unwrap_or_default().moves {

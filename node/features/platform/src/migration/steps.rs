@@ -1,5 +1,6 @@
 //! Takes a node through its migration. After a crash it starts again from the top, and skips what is done.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,13 +20,22 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The node serves after this long even if jobs remain. It leaves them to the background once none has succeeded for
 /// this long, so that one event cannot hold up the others.
-const PATIENCE: Duration = Duration::from_secs(60);
+const JOB_TIMEOUT: Duration = Duration::from_secs(60);
 const JOBS_AT_ONCE: usize = 16;
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 enum Job {
-    Event(u64),
+    Event(SaleId),
     Organiser(String),
+}
+
+impl fmt::Debug for Job {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Job::Event(id) => write!(formatter, "Event({id})"),
+            Job::Organiser(name) => write!(formatter, "Organiser({name:?})"),
+        }
+    }
 }
 
 impl PlatformAdmin {
@@ -58,7 +68,7 @@ impl PlatformAdmin {
         tracing::info!("migration: finished. `onsale ctl upgrade` lists what has changed");
     }
 
-    /// Waits for a condition, and logs what the migration is waiting for.
+    /// Logs what the migration is waiting for meanwhile.
     async fn wait_in_migration(&self, is_met: impl Fn() -> bool) {
         let (mut logged, mut logged_at) = (None, Instant::now());
         while !is_met() {
@@ -97,8 +107,8 @@ impl PlatformAdmin {
     }
 
     async fn examine_event(&self, entry: SaleEntry, from_level: Level) -> AffectedEvent {
-        let (event_id, name) = (entry.sale_id, entry.name.clone());
-        let found = match self.node.router().assigned_replica(SaleId(event_id)) {
+        let (event_id, name) = (SaleId(entry.sale_id), entry.name.clone());
+        let found = match self.node.router().assigned_replica(event_id) {
             Some(replica) => {
                 replica.peek(move |sale| effects::changes(from_level, level::SERVED, Some((sale, &entry)))).await.ok()
             }
@@ -110,18 +120,19 @@ impl PlatformAdmin {
     }
 
     async fn run_jobs(&self) {
-        let mut jobs = self.migration_jobs();
+        let mut jobs = Vec::from_iter(self.local_events().into_iter().map(|entry| Job::Event(SaleId(entry.sale_id))));
+        jobs.extend(self.node.map().owners_of_records().into_iter().map(|name| Job::Organiser(name.to_owned())));
         let (started, mut advanced_at) = (Instant::now(), Instant::now());
         while !jobs.is_empty() {
             let attempts = stream::iter(std::mem::take(&mut jobs)).map(|job| self.attempt(job));
             let mut attempts = attempts.buffered(JOBS_AT_ONCE);
             while let Some((job, result)) = attempts.next().await {
-                if started.elapsed() > PATIENCE {
+                if started.elapsed() > JOB_TIMEOUT {
                     self.node.parts.cluster.end_migration();
                 }
                 match result {
                     Ok(true) => advanced_at = Instant::now(),
-                    _ if advanced_at.elapsed() < PATIENCE => jobs.push(job),
+                    _ if advanced_at.elapsed() < JOB_TIMEOUT => jobs.push(job),
                     Err(Refusal::Problem(problem)) => {
                         tracing::warn!(?job, why = problem.detail.as_str(), "migration: a job keeps failing");
                     }
@@ -130,13 +141,6 @@ impl PlatformAdmin {
             }
             sleep(POLL_INTERVAL).await;
         }
-    }
-
-    fn migration_jobs(&self) -> Vec<Job> {
-        let events = self.local_events().into_iter().map(|entry| Job::Event(entry.sale_id));
-        let map = self.node.map();
-        let owners = map.owners_of_records().into_iter();
-        events.chain(owners.map(|name| Job::Organiser(name.to_owned()))).collect()
     }
 
     /// Returns the job, and whether it is done.
@@ -154,10 +158,10 @@ impl PlatformAdmin {
         for before in cluster.status() {
             let is_missing =
                 || cluster.status().into_iter().any(|now| now.group == before.group && now.snapshot < before.applied);
-            let mut asked_at: Option<Instant> = None;
+            let mut requested_at: Option<Instant> = None;
             while is_missing() {
-                if asked_at.is_none_or(|at| at.elapsed() > RETRY_INTERVAL) {
-                    asked_at = Some(Instant::now());
+                if requested_at.is_none_or(|at| at.elapsed() > RETRY_INTERVAL) {
+                    requested_at = Some(Instant::now());
                     if let Err(error) = cluster.snapshot(before.group).await {
                         tracing::warn!(group = before.group, %error, "migration: cannot take a snapshot");
                         break;
@@ -192,7 +196,7 @@ impl Migration {
 fn log_changes(event: &AffectedEvent) {
     let changes = event.changes.iter().map(|it| it.description.as_str());
     tracing::info!(
-        event = event.event_id,
+        event = event.event_id.0,
         name = event.name,
         examined = event.examined,
         changes = Vec::from_iter(changes).join(" "),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_admin::type_erased::blocking;
+use onsale_core::ids::SaleId;
 use onsale_engine::providers::stored::PLATFORM;
 use onsale_log::peer::v1::ProblemFinding;
 use prometheus::Registry;
@@ -12,6 +13,7 @@ use super::money::MoneyProblems;
 use super::test_accounts::barred_events;
 use super::{EVENT_WITHOUT_FONT, Kind, MIGRATION_COPY, POLL_INTERVAL};
 use crate::PlatformAdmin;
+use crate::recovery::has_open_decisions;
 
 /// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
 const PENDING_S_MAX: f64 = 300.0;
@@ -29,7 +31,7 @@ const SUBJECTS_MAX: usize = 20;
 impl PlatformAdmin {
     pub(super) async fn detect_problems(self: Arc<Self>, registry: Registry) {
         let mut previous = Vec::new();
-        let mut barred = Vec::<u64>::new();
+        let mut barred = Vec::<SaleId>::new();
         let mut scripts = Vec::<String>::new();
         let mut money = MoneyProblems::default();
         while !*self.node.parts.leaving.borrow() {
@@ -41,29 +43,26 @@ impl PlatformAdmin {
                 current.extend(subjects.into_iter().take(SUBJECTS_MAX).map(|it| finding(kind, it)));
             }
             barred = barred_events(&self.node, &barred).await;
-            for event in barred.iter().take(SUBJECTS_MAX) {
-                current.push(finding(Kind::TEST_ACCOUNT, event.to_string()));
-            }
+            current.extend(barred.iter().take(SUBJECTS_MAX).map(|id| finding(Kind::TEST_ACCOUNT, id.to_string())));
             scripts = self.scripts_without_font(&scripts).await;
-            for script in scripts.iter().take(SUBJECTS_MAX) {
-                current.push(finding(Kind::FONT_MISSING, script.clone()));
-            }
+            current.extend(scripts.iter().take(SUBJECTS_MAX).map(|it| finding(Kind::FONT_MISSING, it.clone())));
             for event in self.node.dispatcher().resources().printer.events_without_font() {
                 current.push(finding(EVENT_WITHOUT_FONT, event.to_string()));
             }
             // A finding must last for two rounds, so that a startup or an election does not raise one.
             let mut findings = Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
             if self.node.backup_plaintext() == Some(onsale_backup::Plaintext::Continued) {
-                findings.push(finding(Kind::PLAIN_BACKUP, String::new()));
+                findings.push(node_finding(Kind::PLAIN_BACKUP));
             } else if self.node.needs_recovery_file() {
-                findings.push(finding(Kind::NO_RECOVERY_FILE, String::new()));
+                findings.push(node_finding(Kind::NO_RECOVERY_FILE));
             }
-            let (is_waiting, has_decisions) = self.recovery_problems();
-            findings.extend(is_waiting.then(|| finding(Kind::RECOVERY_WAITING, String::new())));
-            findings.extend(has_decisions.then(|| finding(Kind::RECOVERY_DECISIONS, String::new())));
+            if let Some(recovery) = self.node.map().recovery.as_deref() {
+                findings.extend((!recovery.obstacle.is_empty()).then(|| node_finding(Kind::RECOVERY_WAITING)));
+                findings.extend(has_open_decisions(recovery).then(|| node_finding(Kind::RECOVERY_DECISIONS)));
+            }
             findings.extend(self.migration_copy().map(|path| finding(MIGRATION_COPY, path)));
             if !self.node.has_backup() && !self.node.map().is_copy() {
-                findings.push(finding(Kind::NO_BACKUP, String::new()));
+                findings.push(node_finding(Kind::NO_BACKUP));
             }
             self.node.parts.cluster.update_problem_report(|report| report.findings = findings);
             previous = current;
@@ -71,11 +70,10 @@ impl PlatformAdmin {
         }
     }
 
-    /// Returns the scripts that PDFs could not show, and logs those that are new.
+    /// Returns the writing systems that PDFs could not show, and logs those that are new.
     async fn scripts_without_font(&self, known: &[String]) -> Vec<String> {
         let resources = Arc::clone(self.node.dispatcher().resources());
-        let scripts = blocking(move || resources.printer.missing_scripts()).await;
-        let scripts = scripts.unwrap_or_default();
+        let scripts = blocking(move || resources.printer.missing_scripts()).await.unwrap_or_default();
         for script in scripts.iter().filter(|it| !known.contains(it)) {
             tracing::warn!(
                 %script,
@@ -94,10 +92,9 @@ impl PlatformAdmin {
         if self.node.map().is_copy() {
             own.retain(|kind| ![Kind::BACKUP_BEHIND, Kind::BACKUP_UNTESTED].contains(kind));
         }
-        let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
+        let mut findings = Vec::from_iter(own.into_iter().map(node_finding));
         let apple_left_s =
             self.node.parts.settings.apple_expires_s.map(|at_s| at_s - (self.node.now_ms() / 1000) as i64);
-        let mail_servers = self.node.dispatcher().failing_mail_servers();
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),
             (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
@@ -106,13 +103,12 @@ impl PlatformAdmin {
             (Kind::CERTIFICATE_EXPIRING, expiring_certificates(metrics, apple_left_s)),
             (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
-            (Kind::EMAIL_FAILING, mail_servers),
+            (Kind::EMAIL_FAILING, self.node.dispatcher().failing_mail_servers()),
             (Kind::SIGN_IN_OFF, self.organisers_without_sign_in()),
             (Kind::WEBHOOK_DISABLED, self.node.dispatcher().disabled_webhooks()),
             (Kind::REHEARSAL_FAILED, self.failed_rehearsals()),
         ] {
-            let subjects = subjects.into_iter().take(SUBJECTS_MAX);
-            findings.extend(subjects.map(|subject| finding(kind, subject)));
+            findings.extend(subjects.into_iter().take(SUBJECTS_MAX).map(|subject| finding(kind, subject)));
         }
         findings
     }
@@ -153,6 +149,10 @@ impl PlatformAdmin {
 
 fn finding(kind: Kind, subject: String) -> ProblemFinding {
     ProblemFinding { kind: kind.name.into(), subject }
+}
+
+fn node_finding(kind: Kind) -> ProblemFinding {
+    finding(kind, String::new())
 }
 
 /// Returns the settings that name a certificate which expires soon, or has expired.

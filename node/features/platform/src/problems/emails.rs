@@ -191,8 +191,7 @@ impl PlatformAdmin {
         match self.problems.recipients.get() {
             Some(Recipients::Team) => {
                 let map = self.node.map();
-                // Select the platform's own members who have accepted their invitation, manage nodes and still have
-                // access.
+                // `invited_until_ms` is 0 once the invitation is accepted.
                 let operators = map.keys.values().filter(|key| {
                     member(key).is_some_and(|it| it.organiser.is_empty() && it.invited_until_ms == 0)
                         && roles_of(key).may(Right::ManageNodes)

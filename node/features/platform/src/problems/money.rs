@@ -1,7 +1,8 @@
-//! Finds money at payment providers that has ended in neither tickets nor a refund, each case with its cause.
+//! Finds money at payment providers that has become neither tickets nor a refund, and reports why.
 
 use std::time::Duration;
 
+use onsale_core::ids::SaleId;
 use onsale_core::orders::Payment;
 use onsale_domain::Sale;
 use onsale_engine::providers::comparison::{unread_accounts, unsettled_differences};
@@ -50,7 +51,7 @@ impl MoneyProblems {
     async fn scan(admin: &PlatformAdmin) -> MoneyProblems {
         let mut reads = Vec::new();
         for sale in admin.node.router().sales.all() {
-            let id = sale.id().0;
+            let id = sale.id();
             if !sale.is_archived_and_settled() && admin.node.leading_replica(id).is_ok() {
                 reads.push(async move { Some((id, timeout(READ_TIMEOUT, sale.read(inspect)).await.ok()?.ok()?)) });
             }
@@ -67,7 +68,7 @@ impl MoneyProblems {
         MoneyProblems {
             scanned: Some(Instant::now()),
             stopped_refunds,
-            unmatched: unmatched.iter().map(u64::to_string).collect(),
+            unmatched: unmatched.iter().map(SaleId::to_string).collect(),
         }
     }
 }

@@ -12,19 +12,19 @@ use tokio::time::timeout;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Returns those that this node leads, and logs each one that is not yet `known`. Archived sales are not loaded.
-pub(super) async fn barred_events(node: &LocalNode, known: &[u64]) -> Vec<u64> {
+/// Returns such events that this node leads, and logs each one that is not yet `known`. Archived sales are not loaded.
+pub(super) async fn barred_events(node: &LocalNode, known: &[SaleId]) -> Vec<SaleId> {
     let (map, providers, now_ms) = (node.map(), node.providers(), node.now_ms());
     if !providers.all().iter().any(|it| it.is_test_mode()) {
         return Vec::new();
     }
     let mut reads = Vec::new();
     for sale in node.router().sales.in_memory() {
-        let id = sale.id().0;
-        if map.sales.contains_key(&id)
+        let id = sale.id();
+        if map.sales.contains_key(&id.0)
             && let Ok(replica) = node.leading_replica(id)
-            && providers.of_event(SaleId(id)).is_empty()
-            && !providers.named_by_event(SaleId(id)).is_empty()
+            && providers.of_event(id).is_empty()
+            && !providers.named_by_event(id).is_empty()
         {
             reads.push(async move {
                 let read =
@@ -33,10 +33,9 @@ pub(super) async fn barred_events(node: &LocalNode, known: &[u64]) -> Vec<u64> {
             });
         }
     }
-    let results = futures::future::join_all(reads).await;
-    let found = Vec::from_iter(results.into_iter().flatten());
-    for &event in found.iter().filter(|it| !known.contains(it)) {
-        tracing::warn!(event, why = Providers::BARRED, "buyers cannot pay online");
+    let found = Vec::from_iter(futures::future::join_all(reads).await.into_iter().flatten());
+    for event in found.iter().filter(|it| !known.contains(it)) {
+        tracing::warn!(event = event.0, why = Providers::BARRED, "buyers cannot pay online");
     }
     found
 }

@@ -1,4 +1,5 @@
-//! After a forced takeover, gives the groups that this node leads what only the old backup has.
+//! After a forced takeover, restores the *lost tail*: the last log entries, which only the old backup has.
+//! Each node repairs the groups that it leads.
 //!
 //! A repaired event is in another group afterwards, which may have been checked already. So everything else about it,
 //! including its lines in the report, comes before that move.
@@ -21,7 +22,7 @@ use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryNote};
 use onsale_map::{GroupId, ROOT_GROUP, SaleState, add_recovery_notes};
 
-use super::{decision, note, refused};
+use super::{decision, note, refusal_error};
 use crate::PlatformAdmin;
 
 /// The backup of the lost nodes, as this node has read it.
@@ -39,14 +40,14 @@ impl PlatformAdmin {
     pub(super) async fn reinstate_lost_tail(
         &self,
         recovery: &Recovery,
-        read: &mut Option<OldBackup>,
+        cached: &mut Option<OldBackup>,
     ) -> anyhow::Result<()> {
         let unchecked = recovery.surviving_logs.iter().filter(|it| !it.is_checked);
         for group in Vec::from_iter(unchecked.map(|it| it.group_id).filter(|group| self.leads_group(*group))) {
-            let old = match read.clone() {
+            let old = match cached.clone() {
                 Some(old) => old,
                 None => {
-                    read.insert(self.read_old_backup(recovery).await.context("cannot read the old backup")?).clone()
+                    cached.insert(self.read_old_backup(recovery).await.context("cannot read the old backup")?).clone()
                 }
             };
             match &old {
@@ -84,8 +85,8 @@ impl PlatformAdmin {
     }
 
     async fn repair_map(&self, recovery: &Recovery, tail: &Arc<LostTail>) -> anyhow::Result<()> {
-        let (map, own) = (self.node.map(), Arc::clone(tail));
-        let mut repair = blocking(move || own.repair_map(&map)).await??;
+        let (map, shared_tail) = (self.node.map(), Arc::clone(tail));
+        let mut repair = blocking(move || shared_tail.repair_map(&map)).await??;
         if repair.needs_gap_file {
             repair.notes.push(self.write_gap_file(recovery, tail).await?);
         }
@@ -106,14 +107,15 @@ impl PlatformAdmin {
 
     async fn repair_group(&self, recovery: &Recovery, tail: &Arc<LostTail>, group: GroupId) -> anyhow::Result<()> {
         let map = self.node.map();
-        let is_here = |id: &u64| map.actor(*id).is_some_and(|it| it.group == group && it.state != SaleState::Reserved);
+        let is_here =
+            |id: &SaleId| map.actor(id.0).is_some_and(|it| it.group == group && it.state != SaleState::Reserved);
         let actors = Vec::from_iter(tail.actors().filter(is_here));
         if actors.is_empty() {
             return Ok(());
         }
         let in_no_group = self.node.parts.mover.lost().await;
         for id in actors {
-            let unreachable = if in_no_group.contains(&SaleId(id)) {
+            let unreachable = if in_no_group.contains(&id) {
                 "is in no group"
             } else {
                 match self.repair_actor(recovery, tail, id, group).await {
@@ -125,7 +127,7 @@ impl PlatformAdmin {
                 }
             };
             let text = format!("event {id} {unreachable}, so its lost orders are only in {TAKEOVER_GAP_FILE}");
-            let notes = [decision(id, text), self.write_gap_file(recovery, tail).await?];
+            let notes = [RecoveryNote { sale_id: id.0, ..decision(text) }, self.write_gap_file(recovery, tail).await?];
             self.update_recovery(recovery, |it| add_recovery_notes(it, notes.clone())).await?;
         }
         Ok(())
@@ -135,11 +137,11 @@ impl PlatformAdmin {
         &self,
         recovery: &Recovery,
         tail: &Arc<LostTail>,
-        id: u64,
+        id: SaleId,
         group: GroupId,
     ) -> anyhow::Result<()> {
-        let own = Arc::clone(tail);
-        let lost = blocking(move || own.changes_of(id, group)).await??;
+        let shared_tail = Arc::clone(tail);
+        let lost = blocking(move || shared_tail.changes_of(id, group)).await??;
         let (erasures, is_event) = (lost.erasures(), lost.is_event());
         let erased = note("the erasures and withdrawals of consent that were lost have been repeated".into());
         let erased = (!erasures.is_empty()).then_some(erased);
@@ -153,7 +155,7 @@ impl PlatformAdmin {
         }
 
         let (image, now_ms) =
-            (self.node.query(id, |sale, _| sale.image()).await.map_err(refused)?, self.node.confirmed_ms());
+            (self.node.query(id, |sale, _| sale.image()).await.map_err(refusal_error)?, self.node.confirmed_ms());
         let (lost, repair) = blocking(move || {
             let repair = lost.repair(&image.state(), now_ms);
             (lost, repair)
@@ -167,7 +169,7 @@ impl PlatformAdmin {
         }
         let edit = |it: &mut Recovery| {
             // An earlier attempt may have counted them, and then failed to move the event.
-            if it.notes.iter().all(|known| known.sale_id != id || known.needs_action) {
+            if it.notes.iter().all(|known| known.sale_id != id.0 || known.needs_action) {
                 it.reinstated_orders += orders;
             }
             add_recovery_notes(it, notes.clone());
@@ -179,7 +181,7 @@ impl PlatformAdmin {
         Ok(())
     }
 
-    async fn install_repair(&self, event_id: u64, lost: LostChanges, now_ms: u64) -> anyhow::Result<()> {
+    async fn install_repair(&self, event_id: SaleId, lost: LostChanges, now_ms: u64) -> anyhow::Result<()> {
         // An event is rewritten while it moves to another group.
         let map = self.node.map();
         if let Some((group, only)) = map.groups.first_key_value().filter(|_| map.groups.len() == 1) {
@@ -192,7 +194,7 @@ impl PlatformAdmin {
             let repair = lost.repair(&state, now_ms).map_err(|error| format!("{error:#}"))?;
             repair.sale.map_or_else(|| Sale::restore(state).map_err(|error| error.to_string()), Ok)
         };
-        self.rewrite_event(event_id, Box::new(rewrite)).await.map_err(refused)
+        self.rewrite_event(event_id, Box::new(rewrite)).await.map_err(refusal_error)
     }
 
     /// Returns the note that says where the file is.
@@ -219,6 +221,6 @@ fn is_frozen(error: &anyhow::Error) -> bool {
 fn ignore_rejection<T>(result: Answer<T>) -> anyhow::Result<()> {
     match result {
         Err(Refusal::Problem(it)) if it.is(Reason::SaleFrozen) || (it.status < 500 && !it.is_transient()) => Ok(()),
-        result => result.map(drop).map_err(refused),
+        result => result.map(drop).map_err(refusal_error),
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use onsale_api::recovery::RecoveryKind;
 use onsale_api::responses::ProviderFindingKind;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::Recovery;
 use onsale_map::add_recovery_notes;
 use tokio::time::{Instant, sleep};
@@ -36,12 +37,12 @@ impl PlatformAdmin {
             ProviderFindingKind::GuessedTickets => note(format!(
                 "{it}. The money is settled. If the buyer returned other tickets, exchange the remaining ones"
             )),
-            _ => decision(0, it.to_string()),
+            _ => decision(it.to_string()),
         }));
         notes.extend(report.unread.iter().map(|it| note(format!("{it}. The comparison is repeated by itself"))));
-        let pending = report.pending.iter();
-        notes
-            .extend(pending.map(|it| note(format!("account {it} is compared once its provider publishes the period"))));
+        for account in &report.pending {
+            notes.push(note(format!("account {account} is compared once its provider publishes the period")));
+        }
         notes.extend(repairs.into_iter().map(note));
         let edit = |it: &mut Recovery| {
             it.repaired_payments = u64::from(report.repaired_count);
@@ -55,7 +56,7 @@ impl PlatformAdmin {
         // A reinstated event does not know when all others are back.
         for event in BTreeSet::from_iter(recovery.notes.iter().map(|it| it.sale_id).filter(|id| *id > 0)) {
             // Without this, it starts the resolver after ten minutes.
-            let _started = self.start_resolver(Some(event)).await;
+            let _started = self.start_resolver(Some(SaleId(event))).await;
         }
         // The actors are read one by one, so a single round could miss a message that passes between them.
         let (deadline, mut quiet_rounds) = (Instant::now() + RESOLVER_WAIT_MAX, 0);
@@ -76,7 +77,7 @@ impl PlatformAdmin {
         }
         let failure = service.progress().last_failure;
         let late = match failure {
-            Some(why) if waited > FAILING_BACKUP_WAIT_MAX => decision(0, format!("the backup has not resumed: {why}")),
+            Some(why) if waited > FAILING_BACKUP_WAIT_MAX => decision(format!("the backup has not resumed: {why}")),
             None if waited > BACKUP_WAIT_MAX => {
                 note("sales opened before the backup's first snapshots were complete".into())
             }

@@ -1,4 +1,4 @@
-//! Tries a payment account: its permissions at the provider, its pages, and the way back of its webhooks.
+//! Tests a payment account: its permissions at the provider, its pages, and whether its webhooks arrive.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ const WEBHOOK_WAIT: Duration = Duration::from_secs(8);
 /// Runs the probes of the account's Test button. `terms` is a payment in the event's currency, if it has one.
 pub(super) async fn at_provider(
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     provider: &Provider,
     terms: Option<&PaymentTerms>,
     steps: &mut Steps,
@@ -29,7 +29,7 @@ pub(super) async fn at_provider(
     steps.plan(&["credentials", "sale", "refund", "dispute", "mode", "payee", "webhook", "currency", "webhook_secret"]);
     let before = provider.webhooks();
     let mut can_sell = true;
-    for probe in node.providers().probe(provider, SaleId(event_id)).await {
+    for probe in node.providers().probe(provider, event_id).await {
         let has_failed = matches!(probe.verdict, probe::Verdict::Failed);
         let finding = reported(&probe.detail, &probe.remedy).unproven_if(!has_failed);
         steps.set(probe.subject.name(), require(matches!(probe.verdict, probe::Verdict::Passed), finding));
@@ -60,9 +60,9 @@ pub(super) async fn at_provider(
 }
 
 /// One accepted webhook proves the secret, whatever else was rejected: anyone can send one.
-fn webhooks_since(provider: &Provider, before: WebhookCounts, silence: &str) -> Verdict {
+fn webhooks_since(provider: &Provider, before: WebhookCounts, cause_if_none: &str) -> Verdict {
     let now = provider.webhooks();
-    let finding = if now.rejected > before.rejected { failed("webhook_rejected") } else { unproven(silence) };
+    let finding = if now.rejected > before.rejected { failed("webhook_rejected") } else { unproven(cause_if_none) };
     require(now.accepted > before.accepted, finding)
 }
 

@@ -1,4 +1,5 @@
-//! Visits the console and the door page through their public URL, and issues the tokens for its echoes.
+//! Visits the console and the door page through their public URL, and issues the tokens for the *echo* routes, which
+//! describe a request as it reached the node and so reveal what a proxy has changed.
 
 use onsale_admin::LocalNode;
 use onsale_api::rehearsal::Echo;
@@ -30,13 +31,8 @@ impl PlatformAdmin {
     /// Returns whether a node of this cluster has recently issued a token.
     pub fn is_echo_token(&self, text: &str) -> bool {
         let until_ms: u64 = text.split('-').next().and_then(|it| it.parse().ok()).unwrap_or(0);
-        until_ms > self.node.now_ms()
-            && self
-                .node
-                .router()
-                .master_file()
-                .read()
-                .is_ok_and(|master| token(&master, until_ms).as_bytes().ct_eq(text.as_bytes()).into())
+        let is_issued = |master: &MasterKeys| bool::from(token(master, until_ms).as_bytes().ct_eq(text.as_bytes()));
+        until_ms > self.node.now_ms() && self.node.router().master_file().read().is_ok_and(|it| is_issued(&it))
     }
 }
 
@@ -63,7 +59,7 @@ pub(super) async fn rehearse(node: &LocalNode, steps: &mut Steps) -> Option<()> 
     {
         metrics = proxy::private_metrics(&shop).await;
     }
-    steps.set("metrics", metrics.map_err(|it| if is_unpublished { it.unproven_if(true) } else { it }));
+    steps.set("metrics", metrics.map_err(|it| if is_unpublished { it.unproven() } else { it }));
     let (path, upload) = (format!("{base}/upload"), "0".repeat(UPLOAD_BYTES));
     steps.set(
         "uploads",

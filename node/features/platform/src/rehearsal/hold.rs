@@ -1,4 +1,4 @@
-//! Pauses a scheduled on-sale as it opens, if its rehearsal failed and still nobody can pay.
+//! Pauses a scheduled sale as it opens, if its rehearsal failed and none of its payment accounts works yet.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,23 +24,21 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl PlatformAdmin {
     /// Returns whether an event is about to open after a failed rehearsal: its own, or that of its series.
-    pub(super) fn opens_after_failure(&self, event_id: u64, opens_at_ms: i64) -> bool {
+    pub(super) fn opens_after_failure(&self, event_id: SaleId, opens_at_ms: i64) -> bool {
         let map = self.node.map();
-        let series = |id: u64| map.series.get(&id).map_or(id, |it| it.series_id);
+        let series = |id: u64| map.series_of(id).unwrap_or(id);
+        let mut results = map.rehearsals.values();
         (1..=LEAD_MS).contains(&(opens_at_ms - self.node.now_ms() as i64))
-            && map
-                .rehearsals
-                .values()
-                .any(|it| series(it.sale_id) == series(event_id) && it.steps.iter().any(has_failed))
+            && results.any(|it| series(it.sale_id) == series(event_id.0) && it.steps.iter().any(has_failed))
     }
 
     /// Takes events with their opening times. Each account is tried once.
     #[tracing::instrument(target = "onsale::task", skip_all)]
-    pub(super) async fn hold_unpayable(self: Arc<Self>, on_sales: Vec<(u64, i64)>) {
+    pub(super) async fn pause_unpayable(self: Arc<Self>, on_sales: Vec<(SaleId, i64)>) {
         let (mut is_broken, mut unpayable) = (BTreeMap::<String, bool>::new(), Vec::new());
         for (event_id, opens_at_ms) in on_sales {
             let Ok(checklist) = self.events.checklist(event_id).await else { continue };
-            let providers = self.node.providers().named_by_event(SaleId(event_id));
+            let providers = self.node.providers().named_by_event(event_id);
             let untried = Vec::from_iter(providers.iter().filter(|it| !is_broken.contains_key(it.name.as_str())));
             let results = join_all(untried.iter().map(|it| self.cannot_sell(it, event_id))).await;
             is_broken.extend(untried.iter().map(|it| it.name.as_str().to_owned()).zip(results));
@@ -59,14 +57,14 @@ impl PlatformAdmin {
     }
 
     /// A sandbox has no probes, and an account that is merely slow counts as working.
-    async fn cannot_sell(&self, provider: &Provider, event_id: u64) -> bool {
-        let probes = timeout(PROBE_TIMEOUT, self.node.providers().probe(provider, SaleId(event_id))).await;
+    async fn cannot_sell(&self, provider: &Provider, event_id: SaleId) -> bool {
+        let probes = timeout(PROBE_TIMEOUT, self.node.providers().probe(provider, event_id)).await;
         probes.unwrap_or_default().iter().any(|it| {
             it.verdict == Verdict::Failed && matches!(it.subject, Subject::Credentials | Subject::Sale | Subject::Mode)
         })
     }
 
-    async fn pause_at(&self, event_id: u64, opens_at_ms: i64) {
+    async fn pause_at(&self, event_id: SaleId, opens_at_ms: i64) {
         sleep(Duration::from_millis((opens_at_ms as u64).saturating_sub(self.node.now_ms()))).await;
         // Staff may have postponed the opening meanwhile.
         let opening = self.node.query(event_id, |sale, _| onsale_engine::offer::opens_at_ms(sale) as i64).await;
@@ -77,7 +75,7 @@ impl PlatformAdmin {
             if let Ok(key) = new_key(self.node.now_ms())
                 && self.node.command(event_id, key, Command::PauseSale).await.is_ok()
             {
-                tracing::warn!(event = event_id, "paused an on-sale, because none of its payment accounts works");
+                tracing::warn!(event = event_id.0, "paused an on-sale, because none of its payment accounts works");
                 return;
             }
             sleep(RETRY_DELAY).await;

@@ -1,4 +1,4 @@
-//! Judges what the proxies and caches in front of any public URL do to requests and responses.
+//! Checks what the proxies and caches in front of a public URL change. An `Echo` is a request as the node saw it.
 
 use std::net::IpAddr;
 
@@ -41,14 +41,14 @@ pub(super) fn client_address(url: &str, source: IpAddr, echo: &Echo) -> Verdict 
     let mut hops = echo.forwarded.split(',').filter_map(|it| it.trim().parse::<IpAddr>().ok());
     let is_peer = echo.peer.is_some_and(|it| it.to_canonical() == client);
     let is_ignored = hops.any(|hop| hop != client && (is_peer || hop == source));
-    require(!is_ignored, failed("untrusted_proxy").at(url).value(client).private_if(true))?;
+    require(!is_ignored, failed("untrusted_proxy").at(url).value(client).private())?;
     let by_cdn = echo.cdn_client.as_ref().and_then(|it| it.parse::<IpAddr>().ok());
     require(by_cdn.is_none_or(|it| it == client), lost.clone())?;
     require(client == source || !client.is_loopback(), lost)?;
     // A proxy on this machine has these addresses too.
     let is_ambiguous = ["127.0.0.1", "::1"].contains(&client.to_string().as_str());
     let is_proven = !is_ambiguous && (client == source || by_cdn.is_some());
-    require(is_proven, unproven("address_unknown").at(url).value(client).private_if(true))
+    require(is_proven, unproven("address_unknown").at(url).value(client).private())
 }
 
 /// Returns the longest time for which a response's headers let any cache keep it.
@@ -70,7 +70,7 @@ pub(super) fn private_header(page: &Page) -> Verdict {
 pub(super) async fn not_cached(browser: &Browser, path: &str) -> Verdict {
     let (first, page) = echo(browser, path).await?;
     // Some caches store a page only at its second request.
-    let (second, third) = (echo(browser, path).await?.0, echo(browser, path).await?.0);
+    let ((second, _), (third, _)) = (echo(browser, path).await?, echo(browser, path).await?);
     require(first.serial != second.serial && second.serial != third.serial, page.failed("private_cached"))?;
     private_header(&page)
 }
@@ -113,7 +113,7 @@ pub(super) async fn assets(browser: &Browser, page: &Page, prefix: &str) -> Verd
     let added = policies.join("; ");
     let finding = page.failed("policy").value(&added);
     require(!blocks_sales(&added), finding.clone())?;
-    require(!added.contains("-src") && !added.contains("form-action"), finding.unproven_if(true))
+    require(!added.contains("-src") && !added.contains("form-action"), finding.unproven())
 }
 
 /// Returns whether a content security policy certainly stops the scripts, or the redirect to a payment provider.
@@ -126,8 +126,8 @@ fn blocks_sales(policy: &str) -> bool {
 
 pub(super) async fn private_metrics(browser: &Browser) -> Verdict {
     match browser.get("/metrics").await {
-        Ok(page) => require(!page.text.contains("# TYPE "), page.failed("metrics").private_if(true)),
-        Err(finding) => Err(finding.unproven_if(true)),
+        Ok(page) => require(!page.text.contains("# TYPE "), page.failed("metrics").private()),
+        Err(finding) => Err(finding.unproven()),
     }
 }
 

@@ -48,8 +48,8 @@ impl PlatformAdmin {
         })
     }
 
-    fn readiness(&self, event_id: u64, checklist: &Checklist) -> Answer<Readiness> {
-        let mut providers = self.node.providers().named_by_event(SaleId(event_id));
+    fn readiness(&self, event_id: SaleId, checklist: &Checklist) -> Answer<Readiness> {
+        let mut providers = self.node.providers().named_by_event(event_id);
         providers.retain(|it| it.live_account().is_some() && it.is_test_mode());
         let sign_in = self.messages.buyer_sign_in(&self.node.event_entry(event_id)?.organiser);
         Ok(Readiness {
@@ -59,9 +59,9 @@ impl PlatformAdmin {
         })
     }
 
-    pub(crate) fn failed_step_titles(&self, event_id: u64, language: &Language) -> String {
+    pub(crate) fn failed_step_titles(&self, event_id: SaleId, language: &Language) -> String {
         let map = self.node.map();
-        let steps = map.rehearsals.get(&event_id).into_iter().flat_map(|it| &it.steps);
+        let steps = map.rehearsals.get(&event_id.0).into_iter().flat_map(|it| &it.steps);
         let failures = steps.filter(|it| has_failed(it));
         let titles = Vec::from_iter(failures.map(|it| describe(it, language, false).title));
         language.list(&titles)
@@ -69,15 +69,15 @@ impl PlatformAdmin {
 
     fn stored_report(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         checklist: &Checklist,
         language: &str,
         reads_private: bool,
     ) -> RehearsalReport {
         let map = self.node.map();
         // After a change of organiser, the result describes somebody else's accounts.
-        let organiser = map.sales.get(&event_id).map(|it| &it.organiser);
-        let stored = map.rehearsals.get(&event_id).filter(|it| Some(&it.organiser) == organiser);
+        let organiser = map.sales.get(&event_id.0).map(|it| &it.organiser);
+        let stored = map.rehearsals.get(&event_id.0).filter(|it| Some(&it.organiser) == organiser);
         stored.map(|it| self.rehearsal_report(it, checklist, language, reads_private)).unwrap_or_default()
     }
 
@@ -91,7 +91,8 @@ impl PlatformAdmin {
         let language = self.node.dispatcher().resources().languages.find(language);
         let steps = Vec::from_iter(result.steps.iter().map(|it| describe(it, language, reads_private)));
         let count = |verdict| steps.iter().filter(|it| it.verdict == verdict).count();
-        let settings = self.node.event_entry(result.sale_id).map(|entry| self.settings_digest(&entry, checklist));
+        let settings =
+            self.node.event_entry(SaleId(result.sale_id)).map(|entry| self.settings_digest(&entry, checklist));
         let was_published = checklist.preview_url.is_none() && result.steps.iter().any(|it| it.cause == "draft");
         let summary = RehearsalSummary {
             rehearsed_at: jiff::Timestamp::from_second((result.at_ms / 1_000) as i64).ok().map(|it| it.to_string()),

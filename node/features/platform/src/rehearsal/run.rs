@@ -67,7 +67,7 @@ impl PlatformAdmin {
         let _permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
         let mut result = self.new_rehearsal(&entry, &checklist).await;
         result.steps = self.run_steps(&entry, &checklist, &request).boxed().await?;
-        result.opens_at_ms = self.node.map().rehearsals.get(&event_id).map_or(0, |it| it.opens_at_ms);
+        result.opens_at_ms = self.node.map().rehearsals.get(&event_id.0).map_or(0, |it| it.opens_at_ms);
         self.store_rehearsal(result.clone()).await?;
         Ok(self.rehearsal_report(&result, &checklist, &request.language, reads_private(caller)))
     }
@@ -87,8 +87,8 @@ impl PlatformAdmin {
 
     pub(super) async fn store_rehearsal(&self, mut result: PutRehearsal) -> Answer<()> {
         while result.encoded_len() > STEPS_BYTES_MAX {
-            let least = result.steps.iter().rposition(|it| !has_failed(it));
-            result.steps.remove(least.unwrap_or(result.steps.len() - 1));
+            let last_without_failure = result.steps.iter().rposition(|it| !has_failed(it));
+            result.steps.remove(last_without_failure.unwrap_or(result.steps.len() - 1));
         }
         self.node.change_map(Change::PutRehearsal(result)).await
     }
@@ -99,13 +99,14 @@ impl PlatformAdmin {
         checklist: &Checklist,
         request: &StartRehearsal,
     ) -> Answer<Vec<RehearsalStep>> {
-        let event_id = entry.sale_id;
+        let event_id = SaleId(entry.sale_id);
         let (prices, opens_ms) = self.node.query(event_id, |sale, _| (sale.price_list(), opens_at_ms(sale))).await?;
         let highest = prices.and_then(|(_, it)| it.list.prices.iter().flatten().flatten().max().copied());
         let terms = checklist.currency.as_ref().map(|it| trial_terms(&self.node, it, highest.unwrap_or(0)));
-        let mut providers = self.node.providers().named_by_event(SaleId(event_id));
+        let mut providers = self.node.providers().named_by_event(event_id);
         providers.retain(|_| !checklist.is_free);
 
+        // The parts run concurrently, so each has its own list of steps.
         let mut general: [Steps; 6] = Default::default();
         let mut by_account = Vec::from_iter(providers.iter().map(|_| <[Steps; 2]>::default()));
         let [event, storefront, console, email, records, backup] = &mut general;
@@ -179,7 +180,7 @@ impl PlatformAdmin {
         // Other kinds have a step of their own, or may concern another organiser.
         let kinds = ["disk_full", "disk_low", "master_key", "node_down", "clock_provisional", "clock_wrong"];
         match problems.find(|it| kinds.contains(&it.kind.as_str())) {
-            Some(it) => Err(reported(&it.cause, &it.remedy).unproven_if(!it.urgent).private_if(true)),
+            Some(it) => Err(reported(&it.cause, &it.remedy).unproven_if(!it.urgent).private()),
             None => Ok(()),
         }
     }
@@ -200,10 +201,10 @@ impl PlatformAdmin {
     async fn backup_verdict(&self) -> Verdict {
         let verdict = match self.probe_backup().await {
             Ok(Some(_)) => require(!self.node.needs_recovery_file(), failed("no_recovery_file")),
-            Ok(None) if self.node.map().is_copy() => Err(failed("test_copy").unproven_if(true)),
+            Ok(None) if self.node.map().is_copy() => Err(unproven("test_copy")),
             Ok(None) => Err(failed("no_backup")),
             Err(failure) => Err(failed("backup").value(&failure.detail)),
         };
-        verdict.map_err(|it| it.private_if(true))
+        verdict.map_err(|it| it.private())
     }
 }

@@ -9,6 +9,7 @@ use futures::FutureExt as _;
 use onsale_admin::staff_email::StaffEmail;
 use onsale_api::call::Answer;
 use onsale_api::rehearsal::{RehearsalVerdict, StartRehearsal};
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Phase;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::offer;
@@ -38,17 +39,17 @@ impl PlatformAdmin {
 
     async fn rehearse_on_sales(self: Arc<Self>, language: String) {
         // Prevents repeats when the map drops a result, or cannot store it.
-        let mut done = BTreeSet::<(u64, i64)>::new();
-        let mut rechecked = BTreeSet::<(u64, i64)>::new();
+        let mut done = BTreeSet::<(SaleId, i64)>::new();
+        let mut rechecked = BTreeSet::<(SaleId, i64)>::new();
         while !*self.node.parts.leaving.borrow() {
             let current = self.read_on_sales().await;
             let previous = std::mem::replace(&mut *lock(&self.sale_rehearsals.on_sales), current.clone());
             done.retain(|(_, opens_at_ms)| *opens_at_ms > self.node.now_ms() as i64);
             rechecked.retain(|it| current.contains(it));
             let mut due = Vec::from_iter(current.iter().copied());
-            due.retain(|it| self.opens_after_failure(it.0, it.1) && rechecked.insert(*it));
+            due.retain(|&(id, at_ms)| self.opens_after_failure(id, at_ms) && rechecked.insert((id, at_ms)));
             if !due.is_empty() {
-                tokio::spawn(Arc::clone(&self).hold_unpayable(due).boxed());
+                tokio::spawn(Arc::clone(&self).pause_unpayable(due).boxed());
             }
             // An event waits for one round, so that one which is just being set up is not reported.
             for (event_id, opens_at_ms) in &current & &previous {
@@ -63,12 +64,14 @@ impl PlatformAdmin {
         }
     }
 
-    /// Asks the sales, because the map does not know when a waiting room opens. Archived sales are not loaded.
-    async fn read_on_sales(&self) -> BTreeSet<(u64, i64)> {
+    /// Returns events with their opening times. It reads the sales, because the map does not know when a waiting room
+    /// opens. Archived sales are not loaded.
+    async fn read_on_sales(&self) -> BTreeSet<(SaleId, i64)> {
         let (map, now_ms, mut found) = (self.node.map(), self.node.now_ms() as i64, BTreeSet::new());
-        for (event_id, entry) in &map.sales {
+        for entry in map.sales.values() {
+            let event_id = SaleId(entry.sale_id);
             if !entry.test_mode
-                && let Ok(replica) = self.node.leading_replica(*event_id)
+                && let Ok(replica) = self.node.leading_replica(event_id)
             {
                 let read = replica.read_or_cached(
                     move |sale, _| {
@@ -79,29 +82,29 @@ impl PlatformAdmin {
                 if let Ok(Ok(opens_at_ms)) = timeout(READ_TIMEOUT, read).await
                     && opens_at_ms.abs_diff(now_ms) < PROBLEM_MS
                 {
-                    found.insert((*event_id, opens_at_ms));
+                    found.insert((event_id, opens_at_ms));
                 }
             }
         }
         found
     }
 
-    /// Of a series' dates that open together, one stands for all.
-    fn is_rehearsal_due(&self, event_id: u64, opens_at_ms: i64) -> bool {
+    /// One rehearsal covers all performances of a series that open together.
+    fn is_rehearsal_due(&self, event_id: SaleId, opens_at_ms: i64) -> bool {
         let map = self.node.map();
-        let series = |id: u64| map.series.get(&id).map_or(id, |it| it.series_id);
+        let series = |id: u64| map.series_of(id).unwrap_or(id);
         let mut stored = map.rehearsals.values();
         LEAD_MS.contains(&(opens_at_ms - self.node.now_ms() as i64))
-            && !stored.any(|it| it.opens_at_ms == opens_at_ms && series(it.sale_id) == series(event_id))
+            && !stored.any(|it| it.opens_at_ms == opens_at_ms && series(it.sale_id) == series(event_id.0))
     }
 
     /// Fails only before anything has been sent, so the caller may try again.
     #[tracing::instrument(
         target = "onsale::task",
         skip_all,
-        fields(onsale.event_id = event_id.cast_signed())
+        fields(onsale.event_id = event_id.0.cast_signed())
     )]
-    async fn rehearse_on_sale(&self, event_id: u64, opens_at_ms: i64, language: &str) -> Answer<()> {
+    async fn rehearse_on_sale(&self, event_id: SaleId, opens_at_ms: i64, language: &str) -> Answer<()> {
         let (checklist, entry) = (self.events.checklist(event_id).await?, self.node.event_entry(event_id)?);
         let mut result = self.new_rehearsal(&entry, &checklist).await;
         result.opens_at_ms = opens_at_ms;
@@ -125,7 +128,7 @@ impl PlatformAdmin {
         let mut failures = self.rehearsal_report(&result, &checklist, language, false).steps;
         failures.retain(|it| it.verdict == RehearsalVerdict::Failed);
         let is_stored = self.store_rehearsal(result).await.is_ok();
-        tracing::info!(event = event_id, failed = failures.len(), is_stored, "rehearsed an on-sale");
+        tracing::info!(event = event_id.0, failed = failures.len(), is_stored, "rehearsed an on-sale");
         if failures.is_empty() {
             return Ok(());
         }
@@ -142,7 +145,7 @@ impl PlatformAdmin {
                 ..StaffEmail::default()
             };
             if let Err(problem) = self.node.send_staff_email(email).await {
-                tracing::warn!(event = event_id, why = problem.detail.as_str(), "cannot email a failed rehearsal");
+                tracing::warn!(event = event_id.0, why = problem.detail.as_str(), "cannot email a failed rehearsal");
             }
         }
         Ok(())
@@ -151,10 +154,7 @@ impl PlatformAdmin {
     /// Lists the events around their on-sale whose latest rehearsal failed.
     pub(crate) fn failed_rehearsals(&self) -> Vec<String> {
         let (map, on_sales) = (self.node.map(), lock(&self.sale_rehearsals.on_sales));
-        let failures = map
-            .rehearsals
-            .values()
-            .filter(|it| on_sales.contains(&(it.sale_id, it.opens_at_ms)) && it.steps.iter().any(has_failed));
-        failures.map(|it| it.sale_id.to_string()).collect()
+        let current = map.rehearsals.values().filter(|it| on_sales.contains(&(SaleId(it.sale_id), it.opens_at_ms)));
+        current.filter(|it| it.steps.iter().any(has_failed)).map(|it| it.sale_id.to_string()).collect()
     }
 }

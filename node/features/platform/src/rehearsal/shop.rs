@@ -1,4 +1,4 @@
-//! Visits the shop through its public URL.
+//! Visits the shop through its public URL as a buyer would, and checks its pages, forms, cookies and caching.
 
 use std::time::Duration;
 
@@ -6,6 +6,7 @@ use onsale_admin::LocalNode;
 use onsale_api::checklist::Checklist;
 use onsale_api::rehearsal::Echo;
 use onsale_api::responses::ClockState;
+use onsale_core::ids::SaleId;
 use tokio::time::sleep;
 
 use super::browser::{Browser, Page};
@@ -22,7 +23,7 @@ const FORGED: [&str; 2] = ["192.0.2.1", "198.51.100.1"];
 
 pub(super) async fn rehearse(
     admin: &PlatformAdmin,
-    event_id: u64,
+    event_id: SaleId,
     checklist: &Checklist,
     steps: &mut Steps,
 ) -> Option<()> {
@@ -64,7 +65,7 @@ pub(super) async fn rehearse(
 async fn open(admin: &PlatformAdmin) -> Verdict<(Browser, String)> {
     let shop = admin.node.shop_links.get().ok_or(unproven("no_shop"))?;
     let browser = Browser::open(&shop.url, None).await?;
-    let path = admin.events.preview_path(0).await.ok_or(failed("master_key"))?;
+    let path = admin.events.preview_path(SaleId(0)).await.ok_or(failed("master_key"))?;
     Ok((browser, format!("/en{path}")))
 }
 
@@ -91,7 +92,7 @@ async fn https(browser: &Browser, page: &Page, now_ms: u64) -> Verdict {
     // Some browsers try HTTP first when a buyer types the name.
     let plain = browser.url.replacen("https:", "http:", 1);
     let missing = failed("no_upgrade").at(&plain);
-    let page = Browser::open(&plain, None).await?.get("/").await.map_err(|_| missing.clone().unproven_if(true))?;
+    let page = Browser::open(&plain, None).await?.get("/").await.map_err(|_| missing.clone().unproven())?;
     require(page.header("location").starts_with(&browser.url), missing)
 }
 
@@ -107,8 +108,8 @@ async fn selling(browser: &Browser) -> Verdict {
     let is_refusal = page.status >= 500 && page.header("content-type").starts_with("text/plain");
     require(!is_refusal, failed("cannot_sell").value(page.text.trim()))?;
     // A proxy may keep health checks to itself.
-    let page = page.success().map_err(|it| it.unproven_if(true))?;
-    require(page.text == "ok\n", page.failed("misrouted").value(page.status).unproven_if(true))
+    let page = page.success().map_err(|it| it.unproven())?;
+    require(page.text == "ok\n", page.failed("misrouted").value(page.status).unproven())
 }
 
 /// Returns the language and the rest of the path, if a page redirects within the shop.
@@ -120,7 +121,7 @@ fn redirect_target(browser: &Browser, page: &Page) -> Option<(String, String)> {
 }
 
 /// Returns the language in which the shop has shown the page.
-async fn event_page(browser: &Browser, link: &str, event_id: u64) -> Verdict<String> {
+async fn event_page(browser: &Browser, link: &str, event_id: SaleId) -> Verdict<String> {
     // The front page may be the venue's own.
     let front = browser.get("/").await?;
     if front.status >= 400 {
@@ -158,11 +159,11 @@ fn is_from_shop(page: &Page) -> bool {
     page.status < 500 && page.text.contains("/shop.css")
 }
 
-fn live_paths(language: &str, event_id: u64) -> [String; 3] {
+fn live_paths(language: &str, event_id: SaleId) -> [String; 3] {
     [format!("/{language}/e/{event_id}"), format!("/{language}/e/{event_id}/room.json"), format!("/seats/{event_id}")]
 }
 
-fn private_paths(language: &str, event_id: u64) -> [String; 4] {
+fn private_paths(language: &str, event_id: SaleId) -> [String; 4] {
     [
         format!("/{language}/e/{event_id}/tickets"),
         format!("/{language}/sign-in"),
@@ -189,10 +190,10 @@ async fn forged_address(browser: &Browser, base: &str) -> Verdict {
     // The proxy has added this node's address, but the shop trusts that too. It would not trust a buyer's.
     let is_trusted = client == FORGED[1] && !echo.forwarded.ends_with(FORGED[1]);
     let finding = if is_trusted { unproven("node_is_proxy") } else { failed("address_forged") };
-    require(!FORGED.contains(&client.as_str()), finding.private_if(true))
+    require(!FORGED.contains(&client.as_str()), finding.private())
 }
 
-async fn private_pages(browser: &Browser, base: &str, language: &str, event_id: u64) -> Verdict {
+async fn private_pages(browser: &Browser, base: &str, language: &str, event_id: SaleId) -> Verdict {
     // CDNs choose what to cache by a file's extension.
     for name in ["order", "tickets.pdf"] {
         proxy::not_cached(browser, &format!("{base}/{name}")).await?;
@@ -206,7 +207,7 @@ async fn private_pages(browser: &Browser, base: &str, language: &str, event_id: 
     Ok(())
 }
 
-async fn live_pages(browser: &Browser, base: &str, language: &str, event_id: u64) -> Verdict {
+async fn live_pages(browser: &Browser, base: &str, language: &str, event_id: SaleId) -> Verdict {
     let path = format!("{base}/room.json?n=1");
     let (first, page) = echo(browser, &path).await?;
     let (other, _) = echo(browser, &format!("{base}/room.json?n=2")).await?;

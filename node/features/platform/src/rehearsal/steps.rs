@@ -1,4 +1,4 @@
-//! Collects the verdicts of one part of a rehearsal.
+//! Collects the verdicts of a rehearsal's steps. Each passes, fails, or is *unproven*: there is no evidence either way.
 
 use onsale_log::v1::RehearsalStep;
 
@@ -16,7 +16,7 @@ pub(super) fn failed(cause: &str) -> Finding {
 }
 
 pub(super) fn unproven(cause: &str) -> Finding {
-    failed(cause).unproven_if(true)
+    failed(cause).unproven()
 }
 
 /// Wraps the texts of a probe that explains its own result.
@@ -41,12 +41,20 @@ impl Finding {
         self
     }
 
+    pub(crate) fn unproven(self) -> Finding {
+        self.unproven_if(true)
+    }
+
     pub(crate) fn unproven_if(mut self, is_unproven: bool) -> Finding {
         self.0.is_unproven = is_unproven;
         self
     }
 
     /// Hides the cause from everyone but operators.
+    pub(crate) fn private(self) -> Finding {
+        self.private_if(true)
+    }
+
     pub(crate) fn private_if(mut self, is_private: bool) -> Finding {
         self.0.is_private = is_private;
         self

@@ -15,13 +15,14 @@ use onsale_api::responses::Reinstated;
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
 use onsale_backup::reapply::LOST_ORDER_PURPOSE;
-use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Phase;
 use onsale_core::seating::SectionPlanes;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
+use onsale_events::seats::seats_in;
 
 use crate::PlatformAdmin;
 
@@ -31,7 +32,6 @@ pub(super) struct Block {
     seats: Vec<SeatRef>,
 }
 
-/// The state of one of a lost order's seats.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum SeatState {
     Free,
@@ -43,7 +43,7 @@ enum SeatState {
     Unknown,
 }
 
-/// A snapshot of a lost order's seats and standing places.
+/// A lost order's seats and standing places.
 struct Snapshot {
     seats: BTreeMap<SeatRef, SeatState>,
     standing: Vec<SeatRun>,
@@ -57,7 +57,7 @@ impl PlatformAdmin {
     /// Blocks those seats of an order that nobody else has, and reports on all its places.
     pub(super) async fn block_lost_seats(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         lost: &LostOperation,
     ) -> Answer<Reinstated> {
@@ -69,7 +69,7 @@ impl PlatformAdmin {
         let targets = snapshot.seats.iter().filter(|(_, seat)| should_block(**seat));
         let seats: Vec<SeatRef> = targets.map(|(place, _)| *place).collect();
         if seats.is_empty() {
-            return Ok(snapshot.report(false));
+            return Ok(snapshot.report());
         }
         let (key, purpose) = (step(key, 9), purpose(lost.order));
         let mut records = Vec::new();
@@ -88,11 +88,11 @@ impl PlatformAdmin {
             }
         }
         let snapshot = self.seat_snapshot(event_id, lost).await?;
-        Ok(snapshot.map_or_else(Reinstated::default, |snapshot| snapshot.report(changed)))
+        Ok(snapshot.map_or_else(Reinstated::default, |it| Reinstated { changed, ..it.report() }))
     }
 
     /// Returns `None` if the order already exists.
-    async fn seat_snapshot(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<Snapshot>> {
+    async fn seat_snapshot(&self, event_id: SaleId, lost: &LostOperation) -> Answer<Option<Snapshot>> {
         let lost = lost.clone();
         let read = self.node.query(event_id, move |sale, now_ms| {
             let exists = sale.order(lost.order).is_some_and(|it| it.hold == lost.hold);
@@ -103,7 +103,7 @@ impl PlatformAdmin {
 
     /// Returns the blocked seats that an order may take. Those are its own, but an order that was later cancelled may
     /// also borrow the blocks of other lost orders.
-    pub(super) async fn usable_blocks(&self, event_id: u64, lost: &LostOperation) -> Answer<Vec<Block>> {
+    pub(super) async fn usable_blocks(&self, event_id: SaleId, lost: &LostOperation) -> Answer<Vec<Block>> {
         // Only `Confirmed` and `ConfirmedAndCancelled` create an order and so need seats.
         if lost.acknowledged < Acknowledged::Confirmed {
             return Ok(Vec::new());
@@ -126,7 +126,7 @@ impl PlatformAdmin {
     /// Places a hold as if its partner were admitted and the blocked seats available. They stay blocked if it is refused.
     pub(super) async fn hold_blocked(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         hold: Vec<u8>,
         blocks: &[Block],
@@ -144,10 +144,9 @@ impl PlatformAdmin {
         self.submit_and_block(event_id, key, records, blocks).await
     }
 
-    /// Runs a command that releases seats, and then restores their blocks.
     pub(super) async fn release_and_reblock(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         seller: (PartnerId, ChannelId),
         command: Command<'_>,
@@ -160,7 +159,7 @@ impl PlatformAdmin {
     /// Submits `records`, followed by the blocks. Returns the outcome of the last of `records`.
     async fn submit_and_block(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         key: IdempotencyKey,
         mut records: Vec<Vec<u8>>,
         blocks: &[Block],
@@ -175,7 +174,7 @@ impl PlatformAdmin {
     }
 
     /// Unblocks the seats that a reinstated order has left over, for example because it was given other seats.
-    pub(super) async fn unblock_unused(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<()> {
+    pub(super) async fn unblock_unused(&self, event_id: SaleId, key: IdempotencyKey, order: OrderId) -> Answer<()> {
         let has_block = self.node.query(event_id, move |sale, _| {
             let own = purpose(order);
             sale.purposes().iter().any(|it| it.name == own)
@@ -228,8 +227,8 @@ impl Snapshot {
         }
     }
 
-    fn report(&self, changed: bool) -> Reinstated {
-        let mut report = Reinstated { changed, ..Reinstated::default() };
+    fn report(&self) -> Reinstated {
+        let mut report = Reinstated::default();
         let seats: Vec<_> = self.seats.iter().collect();
         let runs = seats.chunk_by(|(previous, state), (next, next_state)| {
             state == next_state && previous.section == next.section && previous.seat + 1 == next.seat
@@ -265,7 +264,6 @@ impl Snapshot {
 }
 
 impl SeatState {
-    /// Looks a seat up in its section's bitmaps.
     fn from_planes(planes: Option<&SectionPlanes>, seat: u32) -> SeatState {
         let Some(SectionPlanes::Seated { seats, held, sold, blocked }) = planes else { return SeatState::Unknown };
         if seat >= *seats {
@@ -301,13 +299,6 @@ fn seats(sale: &Sale, lost: &LostOperation) -> BTreeSet<SeatRef> {
 fn is_standing(sale: &Sale, section: u16) -> bool {
     let plan = sale.venue().sections.get(usize::from(section));
     matches!(plan, Some(SectionPlan::General { .. }))
-}
-
-fn seats_in(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> {
-    runs.iter().flat_map(|run| {
-        let section = run.section;
-        (run.first..run.first + u32::from(run.count)).map(move |seat| SeatRef { section, seat })
-    })
 }
 
 fn purpose(order: OrderId) -> String {

@@ -1,4 +1,4 @@
-//! The unsafe settings of an event.
+//! Lists the unsafe settings of an event, with the request that fixes each.
 
 use std::sync::Arc;
 
@@ -8,6 +8,7 @@ use onsale_api::members::MembershipTerms;
 use onsale_api::safety::{SafetyFix, UnsafeSetting};
 use onsale_api::terms::TermsDefaults;
 use onsale_api::{defaults, price_list, timestamp};
+use onsale_core::ids::SaleId;
 use onsale_core::orders::PriceList;
 use onsale_core::price::Kind;
 use onsale_core::rejection::Phase;
@@ -23,7 +24,7 @@ use serde_json::{Value, json};
 use super::setting;
 use crate::PlatformAdmin;
 
-/// What the rows need to know of a sale that has not closed.
+/// What the checks need to know of a sale that has not closed.
 struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
@@ -55,7 +56,7 @@ impl Facts {
 }
 
 impl PlatformAdmin {
-    pub(crate) async fn unsafe_event_settings(&self, event_id: u64) -> Answer<Vec<UnsafeSetting>> {
+    pub(crate) async fn unsafe_event_settings(&self, event_id: SaleId) -> Answer<Vec<UnsafeSetting>> {
         let event = self.node.event_entry(event_id)?;
         if event.state != SaleState::Opened {
             return Ok(Vec::new());
@@ -71,7 +72,7 @@ impl PlatformAdmin {
         let request =
             |method: &str, tail: &str, body: Value| Some(SafetyFix::new(method, format!("{path}{tail}"), body));
 
-        if defaults::is_invited_only(&event.organiser) && !self.node.map().sellers.restricted.contains(&event_id) {
+        if defaults::is_invited_only(&event.organiser) && !self.node.map().sellers.restricted.contains(&event_id.0) {
             let fix = request("PUT", "/sellers", json!({ "invited_only": true }));
             add("all_partners", message!("unsafe.partners"), message!("unsafe.partners_fix"), fix);
         }

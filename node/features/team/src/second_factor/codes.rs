@@ -15,11 +15,12 @@ pub(super) const SECRET_BYTES: usize = 20;
 pub(super) const FAILURES_MAX: u32 = 5;
 const LOCK_MS: u64 = 60_000;
 const DOUBLINGS_MAX: u32 = 10;
+const FULL_WIDTH_OFFSET: u32 = '！' as u32 - '!' as u32;
 
 /// Removes separators, and reads full-width and lower-case characters.
 fn normalize(typed: &str) -> String {
     let narrow = typed.chars().map(|letter| match letter {
-        '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0).unwrap_or(letter),
+        '！'..='～' => char::from_u32(u32::from(letter) - FULL_WIDTH_OFFSET).unwrap_or(letter),
         _ => letter,
     });
     String::from_iter(narrow.filter(|it| it.is_alphanumeric())).to_ascii_uppercase()

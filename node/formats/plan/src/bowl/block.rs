@@ -2,9 +2,9 @@
 
 use onsale_core::venue::Attributes;
 
-use super::super::model::Point;
 use super::oval::Sector;
 use super::tiers::Tier;
+use crate::model::Point;
 
 /// The distance between neighbouring seats.
 pub(super) const SEAT_PITCH: f64 = 5.0;
@@ -72,9 +72,7 @@ impl Block {
     }
 
     pub(crate) fn shorten_last_row(&mut self) {
-        let Some(row) = self.rows.last_mut() else {
-            return;
-        };
+        let Some(row) = self.rows.last_mut() else { return };
         row.count = row.count.saturating_sub(1);
         let keeps_stair = row.stair_after.is_some() && row.count > SEATS_BETWEEN_STAIRS_MAX;
         row.stair_after = keeps_stair.then_some(row.count / 2);
@@ -115,7 +113,6 @@ impl Block {
 }
 
 impl RowSeats {
-    /// Returns the longest row that fits into `sector` at `depth`.
     fn fit(sector: &Sector, depth: f64, wheelchairs: bool) -> RowSeats {
         // Leave room for the stair between blocks. A length of 172 leaves 160, or 32 seats. That is more than 28, so
         // the row needs its own stair, and the remaining 148 hold 29 seats.

@@ -4,12 +4,12 @@
 
 use std::f64::consts::{PI, TAU};
 
-use super::super::model::Point;
+use crate::model::Point;
 
 pub(super) struct Oval {
-    /// Half the length and half the width of the inner edge.
-    pub a: f64,
-    pub b: f64,
+    /// Both are measured at the inner edge.
+    pub half_length: f64,
+    pub half_width: f64,
     end_radius: f64,
     side_radius: f64,
     /// Half the angle of an end's arc.
@@ -43,8 +43,8 @@ impl Oval {
         let side_radius = (a * a - 2.0 * a * r + b * b) / (2.0 * (b - r));
         let sectors = |count: f64| (count * scale).round().max(1.0) as u32;
         Oval {
-            a,
-            b,
+            half_length: a,
+            half_width: b,
             end_radius: r,
             side_radius,
             end_angle: (side_radius - b).atan2(a - r),
@@ -55,8 +55,8 @@ impl Oval {
 
     /// Returns all sectors, clockwise from the north-east corner.
     pub fn sectors(&self) -> Vec<Sector> {
-        let end = self.a - self.end_radius;
-        let side = self.side_radius - self.b;
+        let end = self.half_length - self.end_radius;
+        let side = self.side_radius - self.half_width;
         // The east, south, west and north arcs: each one's centre, its middle angle, and whether it is behind a goal.
         let arcs = [
             (Point { x: end, y: 0.0 }, 0.0, true),
@@ -113,7 +113,7 @@ impl Sector {
 
 impl Point {
     /// Rounds to tenths of a unit, which are centimetres in a stadium.
-    pub(super) fn round_to_tenths(self) -> Point {
+    pub(crate) fn round_to_tenths(self) -> Point {
         // Adding zero turns -0.0 into 0.0.
         let round = |value: f64| (value * 10.0).round() / 10.0 + 0.0;
         Point::new(round(self.x), round(self.y))

@@ -18,7 +18,6 @@ impl Tier {
         self.depth + row as f64 * ROW_PITCH
     }
 
-    /// Returns the depth just behind the last row.
     pub(crate) fn depth_end(&self) -> f64 {
         self.row_depth(self.rows)
     }

@@ -5,11 +5,10 @@ use std::collections::HashMap;
 use onsale_core::venue::Attributes;
 use onsale_proto::channel::v1;
 
-use super::super::convention;
-use super::super::error::PlanError;
-use super::super::model::Plan;
-use super::super::report::{Topic, Warnings};
-use super::invalid;
+use crate::convention;
+use crate::error::{PlanError, invalid};
+use crate::model::Plan;
+use crate::report::{Topic, Warnings};
 
 /// The fallback for a missing or invalid colour.
 const GREY: &str = "#888888";
@@ -48,11 +47,7 @@ impl<'p> Categories<'p> {
             }
             if !category.color.is_empty() && !is_color(&category.color) {
                 warnings.add(Topic::Colour, || {
-                    let color = &category.color;
-                    format!(
-                        "{path}.color: {color:?} is not a colour in the form #rrggbb; using \
-                         {GREY}"
-                    )
+                    format!("{path}.color: {:?} is not a colour in the form #rrggbb; using {GREY}", category.color)
                 });
             }
             categories.add(&category.name, &category.color);
@@ -67,8 +62,7 @@ impl<'p> Categories<'p> {
         let fold = |name: &str| name.trim().to_lowercase();
         let similar = onsale_units::text::Names::new(plan.categories.iter().map(|category| &category.name));
         let declared: HashMap<_, _> = self.classes.iter().map(|(name, class)| (fold(name), *class)).collect();
-        let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
-        for seat in rows.flat_map(|row| &row.seats) {
+        for seat in plan.seats() {
             let name: &'p str = &seat.category;
             if self.classes.contains_key(name) {
                 continue;

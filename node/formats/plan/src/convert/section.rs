@@ -1,16 +1,16 @@
 //! Builds sections from a plan's zones. A zone's rows form one section, and each standing area forms another.
 
 use onsale_core::ids::SeatRef;
-use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
+use onsale_core::venue::{Attributes, SectionPlan};
 use onsale_proto::channel::v1;
 
-use super::super::error::PlanError;
-use super::super::identity::seat_path;
-use super::super::model::{Area, Point, Seat, Zone};
-use super::super::report::{Report, Topic, Warnings};
-use super::super::{Options, adjacency, convention};
+use super::PLACES_MAX;
 use super::categories::{Categories, SeatClass};
-use super::{PLACES_MAX, invalid};
+use crate::error::{PlanError, invalid};
+use crate::identity::seat_path;
+use crate::model::{Area, Point, Seat, Zone, tenths};
+use crate::report::{Report, Topic, Warnings};
+use crate::{Options, adjacency, convention, stage};
 
 /// The largest absolute coordinate, after adding the offsets of zone, row and seat.
 pub(super) const COORDINATE_MAX: f64 = 1_000_000.0;
@@ -58,8 +58,7 @@ impl SectionBuilder<'_, '_> {
             self.add_seated(index, zone, rows)?;
         }
         for (area_index, area) in zone.areas.iter().enumerate() {
-            let text = area.text.as_ref().map_or("", |text| text.text.as_str());
-            if let Some(standing) = convention::parse_standing(text) {
+            if let Some(standing) = convention::parse_standing(stage::text_of(area)) {
                 let path = format!("zones[{index}].areas[{area_index}].text.text");
                 self.add_standing(path, zone, area, standing)?;
             }
@@ -130,12 +129,10 @@ impl SectionBuilder<'_, '_> {
         let section = self.next_section(&format!("zones[{index}]"))?;
         let pitch = adjacency::pitch(rows.iter().flat_map(|row| row.spacings.iter().copied()));
         let mut layout_rows = Vec::with_capacity(rows.len());
-        let mut plan_rows = Vec::with_capacity(rows.len());
         let mut number = 0;
         for row in rows {
             let aisles = if row.is_explicit {
-                let inner = row.seats.iter().take(row.spacings.len());
-                inner.map(|seat| seat.source.aisle_after == Some(true)).collect()
+                row.seats.iter().take(row.spacings.len()).map(|seat| seat.source.aisle_after == Some(true)).collect()
             } else {
                 adjacency::aisles(&row.spacings, pitch)
             };
@@ -145,24 +142,21 @@ impl SectionBuilder<'_, '_> {
             // The end of a row separates seats just as an aisle does.
             let breaks = aisles.into_iter().chain([true]);
             let mut layout_row = Vec::with_capacity(row.seats.len());
-            let mut plan_row = Vec::with_capacity(row.seats.len());
             for (seat, aisle_after) in row.seats.into_iter().zip(breaks) {
                 self.count(seat.class.attributes);
                 if seat.class.blocked {
                     self.blocked.push(SeatRef { section, seat: number });
                 }
                 number += 1;
-                plan_row.push(plan_seat(seat.position, seat.class, aisle_after));
                 layout_row.push(layout_seat(seat, aisle_after));
             }
             layout_rows.push(v1::Row { label: row.label.to_owned(), seats: layout_row });
-            plan_rows.push(RowPlan { seats: plan_row });
         }
-        let custom_focal = self.options.section_focals.get(&zone.name);
-        let focal = custom_focal.copied().unwrap_or(self.focal);
+        let focal = self.options.section_focals.get(&zone.name).copied().unwrap_or(self.focal);
+        let rows = crate::export::row_plans(&layout_rows);
         self.built.push((
             v1::Section { name: zone.name.clone(), rows: layout_rows, ..v1::Section::default() },
-            SectionPlan::Seated { focal_x: tenths(focal.x), focal_y: tenths(focal.y), rows: plan_rows },
+            SectionPlan::Seated { focal_x: tenths(focal.x), focal_y: tenths(focal.y), rows },
         ));
         Ok(())
     }
@@ -194,8 +188,7 @@ impl SectionBuilder<'_, '_> {
         };
         self.report.standing = self.report.standing.saturating_add(capacity);
         let name = if standing.name.is_empty() { zone.name.clone() } else { standing.name.to_owned() };
-        let outline = area.outline().into_iter();
-        let outline = outline.map(|point| zone.position.plus(point).rounded());
+        let outline = area.outline().into_iter().map(|point| zone.position.plus(point).rounded());
         self.built.push((
             v1::Section {
                 name,
@@ -241,19 +234,4 @@ fn layout_seat(seat: PlacedSeat<'_>, aisle: bool) -> v1::Seat {
         aisle_after: aisle,
         retired: false,
     }
-}
-
-fn plan_seat(position: Point, class: SeatClass, aisle_after: bool) -> SeatPlan {
-    SeatPlan {
-        x: tenths(position.x),
-        y: tenths(position.y),
-        category: class.category as u16,
-        attributes: class.attributes,
-        aisle_after,
-    }
-}
-
-/// Converts to tenths of a unit, saturating. Only a focal point that the caller supplied can exceed `COORDINATE_MAX`.
-fn tenths(value: f64) -> i32 {
-    (value * 10.0).round() as i32
 }

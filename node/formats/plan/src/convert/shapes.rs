@@ -3,12 +3,12 @@
 use onsale_proto::channel::v1::Shape;
 use prost::Message as _;
 
-use super::super::convention;
-use super::super::model::{Area, Plan, Point, Zone};
-use super::super::report::{Topic, Warnings};
-use super::super::stage::{self, Stage};
 use super::categories::is_color;
 use super::section::COORDINATE_MAX;
+use crate::convention;
+use crate::model::{Area, Plan, Point, Zone};
+use crate::report::{Topic, Warnings};
+use crate::stage::{self, Stage};
 
 /// Further shapes are left out, so that all fit in the smallest page of a seat map.
 const BYTES_MAX: usize = 40 << 10;
@@ -31,9 +31,7 @@ pub(super) fn shapes(plan: &Plan, focus: &Stage, warnings: &mut Warnings) -> (Op
     let mut stage_without_outline = stage.as_mut();
     let (mut shapes, mut bytes) = (Vec::new(), 0);
     for (zone, area) in stage::areas(plan) {
-        let Some(shape) = shape(zone, area) else {
-            continue;
-        };
+        let Some(shape) = shape(zone, area) else { continue };
         let is_stage = |stage: &mut &mut Shape| {
             stage::centre_of(zone, area) == centre
                 && (stage.label == shape.label || stage.label == stage::shorten(&zone.name))
@@ -47,7 +45,9 @@ pub(super) fn shapes(plan: &Plan, focus: &Stage, warnings: &mut Warnings) -> (Op
             bytes += shape.encoded_len() + 3;
             shapes.push(shape);
         } else {
-            warnings.add(Topic::TooManyShapes, || "seat maps show only the first 40 KiB of shapes and labels, so one is left out. Its seats are not affected".into());
+            let warning = "seat maps show only the first 40 KiB of shapes and labels, so one is left out. \
+                           Its seats are not affected";
+            warnings.add(Topic::TooManyShapes, || warning.into());
         }
     }
     (stage, shapes)
@@ -72,7 +72,7 @@ fn shape(zone: &Zone, area: &Area) -> Option<Shape> {
         label,
         x: position.x as f32,
         y: position.y as f32,
-        color: area.color.clone().filter(|it| is_color(it)).unwrap_or_default(),
+        color: area.color.clone().filter(|color| is_color(color)).unwrap_or_default(),
     })
 }
 

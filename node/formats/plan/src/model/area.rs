@@ -22,7 +22,6 @@ impl Area {
         corners.into_iter().map(|p| self.transform(p)).collect()
     }
 
-    /// The centre of the area's text.
     pub(crate) fn text_position(&self) -> Point {
         self.text.as_ref().map_or(self.position, |text| self.transform(text.position))
     }

@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use super::super::error::PlanError;
-use super::super::report::{Topic, Warnings};
-use super::super::wheelchairs::Marked;
+use crate::error::PlanError;
+use crate::report::{Topic, Warnings};
+use crate::wheelchairs::Marked;
 
 /// A segment of a JSON path.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::error::PlanError;
+use crate::error::{PlanError, invalid};
 
 #[derive(Deserialize)]
 struct Envelope<'a> {
@@ -33,10 +33,8 @@ pub(super) fn extract(bytes: &[u8]) -> Result<Option<EmbeddedPlan<'_>>, PlanErro
         Err(_) => serde_json::from_slice::<List<'_>>(bytes).map_or(Vec::new(), |list| list.results),
     };
     if plans.len() > 1 {
-        return Err(PlanError::Invalid {
-            place: "results".into(),
-            what: format!("the file contains {} plans: save the one you want in a file of its own", plans.len()).into(),
-        });
+        let reason = format!("the file contains {} plans: save the one you want in a file of its own", plans.len());
+        return Err(invalid("results", reason));
     }
     // Some programs store the plan as a JSON string, either in `layout` or as the whole file.
     let from_string = |json: &[u8]| {
@@ -60,8 +58,7 @@ impl EmbeddedPlan<'_> {
     pub fn relocate(&self, mut error: PlanError) -> PlanError {
         if let (PlanError::Malformed { line, column, .. }, Some(prefix)) = (&mut error, self.prefix) {
             if *line == 1 {
-                let same_line = prefix.rsplit(|byte| *byte == b'\n').next();
-                *column += same_line.map_or(0, <[u8]>::len);
+                *column += prefix.rsplit(|byte| *byte == b'\n').next().map_or(0, <[u8]>::len);
             }
             *line += prefix.iter().filter(|byte| **byte == b'\n').count();
         }

@@ -213,12 +213,9 @@ impl AreaFields {
         };
         if shape.is_none() {
             cx.enter(PathSegment::Index(index));
+            let shape = &self.shape;
             cx.warn(Topic::Shape, || {
-                format!(
-                    "an area of shape {:?} is not drawn, because its shape is unknown or \
-                     its size is missing",
-                    self.shape
-                )
+                format!("an area of shape {shape:?} is not drawn, because its shape is unknown or its size is missing")
             });
             cx.leave();
         }

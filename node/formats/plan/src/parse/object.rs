@@ -27,7 +27,6 @@ pub(super) trait Object: Default {
     /// The object's name in error messages, such as "a seat".
     const DESCRIPTION: &'static str;
     const FIELDS: &'static [(&'static str, Presence)];
-    /// Reads the value of the field `name` from `map`.
     fn field<'de, A: MapAccess<'de>>(&mut self, name: &'static str, map: &mut A, cx: &Context) -> Result<(), A::Error>;
 }
 
@@ -65,7 +64,7 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
                     let ignored = || format!("unknown field {name:?} is ignored");
                     // Skip the value. If it marks a wheelchair place, explain how Onsale marks them.
                     let value = map.next_value_seed(Skipped)?;
-                    if Gist::of_text(&name).with_value(value) == Gist::Wheelchair {
+                    if Meaning::of_text(&name).with_value(value) == Meaning::Wheelchair {
                         cx.mark_wheelchair();
                         cx.warn(Topic::Wheelchair(name.clone()), || {
                             format!("{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}", ignored())
@@ -126,11 +125,11 @@ impl Visitor<'_> for KeySeed {
 }
 
 /// A list of objects. Each element is counted against a limit before it is parsed.
-pub(super) struct List<'p, T>(&'p Context, ElementKind, PhantomData<T>);
+pub(super) struct List<'p, T>(ElementSeed<'p, T>);
 
 impl<'p, T> List<'p, T> {
-    pub fn new(cx: &'p Context, counted: ElementKind) -> Self {
-        List(cx, counted, PhantomData)
+    pub fn new(cx: &'p Context, kind: ElementKind) -> Self {
+        List(ElementSeed { cx, kind, element: PhantomData })
     }
 }
 
@@ -149,28 +148,30 @@ impl<'de, T: Object> Visitor<'de> for List<'_, T> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<T>, A::Error> {
+        let List(seed) = self;
         let mut items = Vec::new();
         loop {
-            self.0.enter(PathSegment::Index(items.len()));
-            let seed = Counting(self.0, self.1, PhantomData);
-            let Some(item) = list.next_element_seed(seed)? else {
-                self.0.leave();
-                return Ok(items);
-            };
+            seed.cx.enter(PathSegment::Index(items.len()));
+            let item = list.next_element_seed(&seed)?;
+            seed.cx.leave();
+            let Some(item) = item else { return Ok(items) };
             items.push(item);
-            self.0.leave();
         }
     }
 }
 
 /// Counts and parses one element. Counting happens here because serde only calls the seed if there is an element.
-struct Counting<'p, T>(&'p Context, ElementKind, PhantomData<T>);
+struct ElementSeed<'p, T> {
+    cx: &'p Context,
+    kind: ElementKind,
+    element: PhantomData<T>,
+}
 
-impl<'de, T: Object> DeserializeSeed<'de> for Counting<'_, T> {
+impl<'de, T: Object> DeserializeSeed<'de> for &ElementSeed<'_, T> {
     type Value = T;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
-        self.0.count(self.1)?;
-        ObjectSeed::new(self.0).deserialize(deserializer)
+        self.cx.count(self.kind)?;
+        ObjectSeed::new(self.cx).deserialize(deserializer)
     }
 }
 
@@ -202,16 +203,14 @@ impl<F: FnOnce(&str) -> T, T> Visitor<'_> for Text<F> {
             let message = format!("the text is longer than {TEXT_CHARS_MAX} characters");
             return Err(E::custom(message));
         }
-        let controls = text.chars().filter(|c| onsale_units::text::is_forbidden(*c));
-        let mut controls = controls.peekable();
+        let mut controls = text.chars().filter(|c| onsale_units::text::is_forbidden(*c)).peekable();
         if controls.peek().is_none() {
             return Ok(self.0(text));
         }
         if !controls.all(char::is_whitespace) {
             return Err(E::custom("the text contains control characters"));
         }
-        let lines = text.split(char::is_control).map(str::trim);
-        let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+        let lines: Vec<&str> = text.split(char::is_control).map(str::trim).filter(|line| !line.is_empty()).collect();
         Ok(self.0(&lines.join(" ")))
     }
 }
@@ -281,32 +280,32 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Nullable<S> {
     }
 }
 
-/// What a skipped value says. A list or an object says the most of what its parts do.
+/// Whether the value of an unknown field marks a wheelchair place. A list or an object has the greatest of its parts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Gist {
+pub(super) enum Meaning {
     /// It is false, empty or a denial.
     No,
     Other,
     Wheelchair,
 }
 
-impl Gist {
-    fn of_flag(is_set: bool) -> Gist {
-        if is_set { Gist::Other } else { Gist::No }
+impl Meaning {
+    fn of_flag(is_set: bool) -> Meaning {
+        if is_set { Meaning::Other } else { Meaning::No }
     }
 
-    fn of_text(text: &str) -> Gist {
+    fn of_text(text: &str) -> Meaning {
         const NO: [&str; 8] = ["", "0", "n", "no", "none", "false", "nein", "否"];
         if mentions_wheelchair(text) {
-            Gist::Wheelchair
+            Meaning::Wheelchair
         } else {
-            Gist::of_flag(!denies_wheelchair(text) && !NO.iter().any(|it| text.eq_ignore_ascii_case(it)))
+            Meaning::of_flag(!denies_wheelchair(text) && !NO.iter().any(|no| text.eq_ignore_ascii_case(no)))
         }
     }
 
-    /// Returns the gist of a field with this name.
-    fn with_value(self, value: Gist) -> Gist {
-        if value == Gist::No { Gist::No } else { self.max(value) }
+    /// Combines the meaning of a field's name with that of its value.
+    fn with_value(self, value: Meaning) -> Meaning {
+        if value == Meaning::No { Meaning::No } else { self.max(value) }
     }
 }
 
@@ -314,56 +313,56 @@ impl Gist {
 pub(super) struct Skipped;
 
 impl<'de> DeserializeSeed<'de> for Skipped {
-    type Value = Gist;
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Gist, D::Error> {
+    type Value = Meaning;
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Meaning, D::Error> {
         deserializer.deserialize_any(self)
     }
 }
 
 impl<'de> Visitor<'de> for Skipped {
-    type Value = Gist;
+    type Value = Meaning;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a value")
     }
 
-    fn visit_unit<E>(self) -> Result<Gist, E> {
-        Ok(Gist::No)
+    fn visit_unit<E>(self) -> Result<Meaning, E> {
+        Ok(Meaning::No)
     }
 
-    fn visit_bool<E>(self, value: bool) -> Result<Gist, E> {
-        Ok(Gist::of_flag(value))
+    fn visit_bool<E>(self, value: bool) -> Result<Meaning, E> {
+        Ok(Meaning::of_flag(value))
     }
 
-    fn visit_u64<E>(self, value: u64) -> Result<Gist, E> {
-        Ok(Gist::of_flag(value > 0))
+    fn visit_u64<E>(self, value: u64) -> Result<Meaning, E> {
+        Ok(Meaning::of_flag(value > 0))
     }
 
-    fn visit_i64<E>(self, value: i64) -> Result<Gist, E> {
-        Ok(Gist::of_flag(value > 0))
+    fn visit_i64<E>(self, value: i64) -> Result<Meaning, E> {
+        Ok(Meaning::of_flag(value > 0))
     }
 
-    fn visit_f64<E>(self, value: f64) -> Result<Gist, E> {
-        Ok(Gist::of_flag(value > 0.0))
+    fn visit_f64<E>(self, value: f64) -> Result<Meaning, E> {
+        Ok(Meaning::of_flag(value > 0.0))
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<Gist, E> {
-        Ok(Gist::of_text(text))
+    fn visit_str<E>(self, text: &str) -> Result<Meaning, E> {
+        Ok(Meaning::of_text(text))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Gist, A::Error> {
-        let mut gist = Gist::No;
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Meaning, A::Error> {
+        let mut meaning = Meaning::No;
         while let Some(element) = list.next_element_seed(Skipped)? {
-            gist = gist.max(element);
+            meaning = meaning.max(element);
         }
-        Ok(gist)
+        Ok(meaning)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Gist, A::Error> {
-        let mut gist = Gist::No;
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Meaning, A::Error> {
+        let mut meaning = Meaning::No;
         while let Some((name, value)) = map.next_entry_seed(Skipped, Skipped)? {
-            gist = gist.max(name.with_value(value));
+            meaning = meaning.max(name.with_value(value));
         }
-        Ok(gist)
+        Ok(meaning)
     }
 }

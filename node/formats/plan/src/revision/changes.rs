@@ -34,15 +34,15 @@ pub fn capacity(section: &Section) -> u32 {
 pub(super) fn between(before: &SeatMap, after: &SeatMap) -> Vec<SectionChange> {
     let changes = (0..=u16::MAX).zip(&after.sections).filter_map(|(index, new)| {
         let old = before.sections.get(usize::from(index));
-        let (had, has) = (old.map_or(0, capacity), capacity(new));
+        let (old_capacity, new_capacity) = (old.map_or(0, capacity), capacity(new));
         let mut change = SectionChange {
             previous_name: old.filter(|old| old.name != new.name).map(|old| old.name.clone()),
             ..SectionChange::default()
         };
         if new.rows.is_empty() {
-            change.retired = had.saturating_sub(has);
+            change.retired = old_capacity.saturating_sub(new_capacity);
             if old.is_some_and(|old| old.category != new.category) {
-                change.recategorised = had.min(has);
+                change.recategorised = old_capacity.min(new_capacity);
             }
         }
         for ((old_row, old), (row, new)) in old.into_iter().flat_map(seats).zip(seats(new)) {
@@ -53,11 +53,11 @@ pub(super) fn between(before: &SeatMap, after: &SeatMap) -> Vec<SectionChange> {
                 change.recategorised += u32::from((old.category, attributes(old)) != (new.category, attributes(new)));
             }
         }
-        change.added = (has + change.retired).saturating_sub(had);
+        change.added = (new_capacity + change.retired).saturating_sub(old_capacity);
         (change != SectionChange::default()).then(|| SectionChange {
             section: index,
             name: new.name.clone(),
-            capacity: has,
+            capacity: new_capacity,
             ..change
         })
     });

@@ -28,8 +28,8 @@ pub fn compact(map: &SeatMap) -> SeatMap {
 /// Returns where each seat that is not retired is in the result of [`compact`].
 pub fn compact_indices(map: &SeatMap) -> HashMap<SeatRef, SeatRef> {
     fn by_id(map: &SeatMap) -> impl Iterator<Item = (&str, SeatRef)> {
-        (0..=u16::MAX).zip(&map.sections).flat_map(|(section, it)| {
-            (0..).zip(seats(it)).map(move |(seat, (_, it))| (&*it.guid, SeatRef { section, seat }))
+        (0..=u16::MAX).zip(&map.sections).flat_map(|(section, contents)| {
+            (0..).zip(seats(contents)).map(move |(seat, (_, found))| (&*found.guid, SeatRef { section, seat }))
         })
     }
     let compacted = compact(map);

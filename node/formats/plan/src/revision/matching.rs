@@ -1,4 +1,4 @@
-//! Decides which sections and seats of a wanted plan are those of the current plan.
+//! Matches the sections and seats of a revised (*wanted*) plan with those of the current plan.
 //!
 //! Sketches, seat lists and the hall editor derive a seat's ID from its place in the file, so a new front row hands
 //! every ID to another seat. Only a UUID therefore counts for more than the labels, which are printed on tickets.
@@ -9,41 +9,46 @@ use std::hash::Hash;
 
 use onsale_proto::channel::v1::{Seat, SeatMap, Section};
 
-use super::{Hints, capacity, fold, seats, tenths};
+use super::{Hints, capacity, fold, seats};
+use crate::model::tenths;
 
 /// A one-to-one matching of indices, which grows from the strongest evidence to the weakest.
 struct Pairs {
     /// The current items that are neither retired nor matched.
-    is_open: Vec<bool>,
+    is_unmatched: Vec<bool>,
     /// The current index of each wanted item.
     sources: Vec<Option<usize>>,
 }
 
 impl Pairs {
     /// Matches the remaining items that have equal keys, in order.
-    fn join<K: Hash + Eq>(&mut self, current: impl Fn(usize) -> Option<K>, wanted: impl Fn(usize) -> Option<K>) {
-        let mut open = HashMap::<K, VecDeque<usize>>::new();
-        for index in (0..self.is_open.len()).filter(|index| self.is_open[*index]) {
+    fn match_by_key<K: Hash + Eq>(
+        &mut self,
+        current: impl Fn(usize) -> Option<K>,
+        wanted: impl Fn(usize) -> Option<K>,
+    ) {
+        let mut unmatched = HashMap::<K, VecDeque<usize>>::new();
+        for index in (0..self.is_unmatched.len()).filter(|index| self.is_unmatched[*index]) {
             if let Some(key) = current(index) {
-                open.entry(key).or_default().push_back(index);
+                unmatched.entry(key).or_default().push_back(index);
             }
         }
         for (at, source) in self.sources.iter_mut().enumerate() {
             if source.is_none()
-                && let Some(index) = wanted(at).and_then(|key| open.get_mut(&key)?.pop_front())
+                && let Some(index) = wanted(at).and_then(|key| unmatched.get_mut(&key)?.pop_front())
             {
-                (*source, self.is_open[index]) = (Some(index), false);
+                (*source, self.is_unmatched[index]) = (Some(index), false);
             }
         }
     }
 
     /// Matches each wanted item with at most one candidate, those with more votes first.
-    fn elect(&mut self, votes: BTreeMap<(usize, usize), u32>) {
+    fn match_by_votes(&mut self, votes: BTreeMap<(usize, usize), u32>) {
         let mut votes = Vec::from_iter(votes);
         votes.sort_by_key(|(_, count)| Reverse(*count));
         for ((index, at), _) in votes {
-            if self.is_open[index] && self.sources[at].is_none() {
-                (self.sources[at], self.is_open[index]) = (Some(index), false);
+            if self.is_unmatched[index] && self.sources[at].is_none() {
+                (self.sources[at], self.is_unmatched[index]) = (Some(index), false);
             }
         }
     }
@@ -52,7 +57,8 @@ impl Pairs {
 /// Returns the current index of each wanted section.
 pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Vec<Option<usize>> {
     let (old, new) = (&current.sections, &wanted.sections);
-    let mut pairs = Pairs { is_open: old.iter().map(|it| !it.retired).collect(), sources: vec![None; new.len()] };
+    let mut pairs =
+        Pairs { is_unmatched: old.iter().map(|section| !section.retired).collect(), sources: vec![None; new.len()] };
     let mut by_id = HashMap::new();
     for (index, section) in old.iter().enumerate() {
         let live = seats(section).filter(|(_, seat)| !seat.retired);
@@ -62,9 +68,7 @@ pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Ve
     let (mut certain, mut likely) = (BTreeMap::<_, u32>::new(), BTreeMap::new());
     for (at, section) in new.iter().enumerate() {
         for (row, seat) in seats(section) {
-            let Some(&(index, old_row, number)) = by_id.get(&*seat.guid) else {
-                continue;
-            };
+            let Some(&(index, old_row, number)) = by_id.get(&*seat.guid) else { continue };
             if trusted_id(seat, hints.trusts_ids).is_some() {
                 *certain.entry((index, at)).or_default() += 1;
             } else if (old_row, number) == (row, &*seat.number) {
@@ -74,41 +78,49 @@ pub(super) fn sections(current: &SeatMap, wanted: &SeatMap, hints: &Hints) -> Ve
     }
     let sizes = Vec::from_iter(old.iter().map(capacity));
     for votes in [&mut certain, &mut likely] {
-        votes.retain(|&(index, at), count| *count * 2 > sizes[index] && kind(&old[index]) == kind(&new[at]));
+        votes.retain(|&(index, at), count| {
+            *count * 2 > sizes[index] && fixed_properties(&old[index]) == fixed_properties(&new[at])
+        });
     }
     let renames = hints.renames.iter().map(|(old, new)| (fold(old), fold(new)));
     let renames = HashMap::<_, _>::from_iter(renames);
-    let name = |section: &Section| Some((fold(&section.name), kind(section)));
-    pairs.join(|index| Some((renames.get(&fold(&old[index].name))?.clone(), kind(&old[index]))), |at| name(&new[at]));
-    pairs.elect(certain);
-    pairs.join(|index| name(&old[index]), |at| name(&new[at]));
-    pairs.elect(likely);
+    let name = |section: &Section| Some((fold(&section.name), fixed_properties(section)));
+    pairs.match_by_key(
+        |index| Some((renames.get(&fold(&old[index].name))?.clone(), fixed_properties(&old[index]))),
+        |at| name(&new[at]),
+    );
+    pairs.match_by_votes(certain);
+    pairs.match_by_key(|index| name(&old[index]), |at| name(&new[at]));
+    pairs.match_by_votes(likely);
     // A standing area that differs only in its name has been renamed.
     let area = |map: &SeatMap, index: usize| {
-        let section = Some(&map.sections[index]).filter(|it| !it.outline.is_empty())?;
+        let section = Some(&map.sections[index]).filter(|section| !section.outline.is_empty())?;
         let outline = Vec::from_iter(section.outline.iter().copied().map(tenths));
         let category = fold(&map.categories.get(section.category as usize)?.name);
-        Some((outline, category, section.capacity, kind(section)))
+        Some((outline, category, section.capacity, fixed_properties(section)))
     };
-    pairs.join(|index| area(current, index), |at| area(wanted, at));
+    pairs.match_by_key(|index| area(current, index), |at| area(wanted, at));
     pairs.sources
 }
 
 /// Returns what a section cannot change: whether it is a standing area, and the start of its time slot.
-fn kind(section: &Section) -> (bool, Option<i64>) {
-    (section.rows.is_empty(), section.slot.as_ref().map(|it| it.local_start_ms))
+fn fixed_properties(section: &Section) -> (bool, Option<i64>) {
+    (section.rows.is_empty(), section.slot.as_ref().map(|slot| slot.local_start_ms))
 }
 
 /// Returns the wanted index of each current seat of a section. Seats match by UUID, by labels, and then by position.
 pub(super) fn pair_seats(current: &Section, wanted: &Section, trusts_ids: bool) -> Vec<Option<usize>> {
     let (old, new) = (Vec::from_iter(seats(current)), Vec::from_iter(seats(wanted)));
     let mut pairs =
-        Pairs { is_open: old.iter().map(|(_, seat)| !seat.retired).collect(), sources: vec![None; new.len()] };
-    pairs.join(|index| trusted_id(old[index].1, trusts_ids), |at| trusted_id(new[at].1, trusts_ids));
+        Pairs { is_unmatched: old.iter().map(|(_, seat)| !seat.retired).collect(), sources: vec![None; new.len()] };
+    pairs.match_by_key(|index| trusted_id(old[index].1, trusts_ids), |at| trusted_id(new[at].1, trusts_ids));
     let labels = |(row, seat): (&str, &Seat)| (fold(row), fold(&seat.number));
     // The ID distinguishes seats with the same labels.
-    pairs.join(|index| Some((labels(old[index]), &old[index].1.guid)), |at| Some((labels(new[at]), &new[at].1.guid)));
-    pairs.join(|index| Some(labels(old[index])), |at| Some(labels(new[at])));
+    pairs.match_by_key(
+        |index| Some((labels(old[index]), &old[index].1.guid)),
+        |at| Some((labels(new[at]), &new[at].1.guid)),
+    );
+    pairs.match_by_key(|index| Some(labels(old[index])), |at| Some(labels(new[at])));
 
     // The section may have moved as a whole: as far as most of its matched seats, or else as far as its corner.
     let mut shifts = BTreeMap::<_, u32>::new();
@@ -119,7 +131,7 @@ pub(super) fn pair_seats(current: &Section, wanted: &Section, trusts_ids: bool) 
     }
     let usual = shifts.into_iter().max_by_key(|(_, count)| *count);
     let shift = usual.map_or_else(|| minus(corner(wanted), corner(current)), |(shift, _)| shift);
-    pairs.join(|index| Some(position(old[index].1)), |at| Some(minus(position(new[at].1), shift)));
+    pairs.match_by_key(|index| Some(position(old[index].1)), |at| Some(minus(position(new[at].1), shift)));
 
     let mut targets = vec![None; old.len()];
     for (at, source) in pairs.sources.into_iter().enumerate() {
@@ -133,7 +145,8 @@ pub(super) fn pair_seats(current: &Section, wanted: &Section, trusts_ids: bool) 
 fn trusted_id(seat: &Seat, trusts_all: bool) -> Option<&str> {
     let id = seat.guid.as_str();
     let is_uuid = || {
-        id.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && id.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
+        id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+            && id.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit())
     };
     (trusts_all || is_uuid()).then_some(id)
 }
@@ -142,7 +155,7 @@ fn trusted_id(seat: &Seat, trusts_all: bool) -> Option<&str> {
 type Position = (i64, i64);
 
 fn position(seat: &Seat) -> Position {
-    [seat.x, seat.y].map(|it| (it * 1000.0).round() as i64).into()
+    [seat.x, seat.y].map(|value| (value * 1000.0).round() as i64).into()
 }
 
 fn minus(a: Position, b: Position) -> Position {

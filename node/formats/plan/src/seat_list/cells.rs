@@ -43,18 +43,16 @@ pub struct Previous {
     row: String,
 }
 
-/// Parses one line. `message!` looks up an error's text by its key.
 pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     let is_invalid = |cell: &String| {
-        let is_forbidden = |it: char| !it.is_whitespace() && onsale_units::text::is_forbidden(it);
+        let is_forbidden = |c: char| !c.is_whitespace() && onsale_units::text::is_forbidden(c);
         cell.chars().nth(CHARS_MAX).is_some() || cell.contains(is_forbidden)
     };
     if let Some(column) = line.cells.iter().position(is_invalid) {
         return Err((column, message!("plan.cell", CHARS_MAX)));
     }
     let tidy = |cell: &String| Vec::from_iter(cell.split_whitespace()).join(" ");
-    let [section, mut row, mut seat, rest @ ..] = line.cells.each_ref().map(tidy);
-    let [category, kind, places, x, y, id, last] = rest;
+    let [section, mut row, mut seat, category, kind, places, x, y, id, last] = line.cells.each_ref().map(tidy);
     if !section.is_empty() && section != previous.section {
         previous.section = section;
         previous.row.clear();
@@ -83,7 +81,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
         previous.row.clone_from(&row);
     } else if !previous.row.is_empty() {
         row.clone_from(&previous.row);
-    } else if let Some(at @ 1..) = seat.find(|it: char| it.is_ascii_digit()) {
+    } else if let Some(at @ 1..) = seat.find(|c: char| c.is_ascii_digit()) {
         // A12 is seat 12 of row A.
         row = seat[..at].trim_end_matches([' ', '-', '/']).into();
         seat = seat.replace(&seat[..at], "");
@@ -104,8 +102,7 @@ pub(crate) fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
         // A line with a position, an ID or a last seat names real seats. One such line, or one cell that is not a
         // number above 1, rules out counts for the whole list.
         let is_bare = cells[X].is_empty() && cells[ID].is_empty() && cells[LAST_SEAT].is_empty();
-        let count = cells[SEAT].parse::<u32>().ok();
-        let count = count.filter(|count| is_bare && *count > 1)?;
+        let count = cells[SEAT].parse::<u32>().ok().filter(|count| is_bare && *count > 1)?;
         cells[SEAT] = format!("1-{count}");
         rows += 1;
     }
@@ -124,7 +121,7 @@ fn capacity(text: &str) -> Option<u32> {
 fn is_date(text: &str) -> bool {
     const MONTHS: &str = "jan feb mar mrz apr may mai jun jul aug sep oct okt nov dec dez";
     let parts = Vec::from_iter(text.split(['-', '/', '.']).map(str::trim));
-    let is_month = |part: &&str| MONTHS.split(' ').any(|it| part.eq_ignore_ascii_case(it));
+    let is_month = |part: &&str| MONTHS.split(' ').any(|month| part.eq_ignore_ascii_case(month));
     let is_year = |part: &&str| matches!(part.parse::<u32>(), Ok(1900..2200));
     match parts.len() {
         2 => parts.iter().any(is_month),
@@ -160,7 +157,7 @@ fn expand_seats(text: &str, row: &str) -> Result<Vec<String>, CellError> {
         if first > last {
             all.reverse();
         }
-        all.retain(|it| first == last || Some(it % 2) != skipped);
+        all.retain(|number| first == last || Some(number % 2) != skipped);
         seats.extend(all.iter().map(u32::to_string));
     }
     Ok(seats)
@@ -172,8 +169,7 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
     }
     let read = |column: usize, text: &str| {
         let number = text.replace(',', ".").parse::<f64>().ok();
-        let number = number.filter(|number| number.abs() <= 1e6);
-        number.ok_or_else(|| (column, message!("plan.xy")))
+        number.filter(|number| number.abs() <= 1e6).ok_or_else(|| (column, message!("plan.xy")))
     };
     Ok(Some(Point::new(read(X, x)?, read(X + 1, y)?)))
 }

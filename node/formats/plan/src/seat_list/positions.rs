@@ -25,10 +25,7 @@ pub fn generate(plan: &mut Plan) {
 
 /// Orders and spaces a row, and returns its width. Two or more missing numbers make an aisle.
 fn line_up(seats: &mut [Seat]) -> f64 {
-    let number = |seat: &Seat| {
-        let digits = seat.seat_number.trim_end_matches(char::is_alphabetic);
-        digits.parse::<u32>().ok()
-    };
+    let number = |seat: &Seat| seat.seat_number.trim_end_matches(char::is_alphabetic).parse::<u32>().ok();
     // Keep the listed order if it is a numbering scheme: rising, falling, or odd and even sides as in `5 3 1 2 4`.
     if let Some(numbers) = seats.iter().map(number).collect::<Option<Vec<u32>>>() {
         let is_monotonic = |part: &[u32]| part.is_sorted() || part.iter().rev().is_sorted();

@@ -58,8 +58,7 @@ pub struct Band {
 
 impl Section {
     pub(super) fn check_lists(&self) -> Result<(), String> {
-        let bands = self.bands.iter().map(|band| &band.seats);
-        let lists = bands.chain(self.marks().map(|(list, _)| list));
+        let lists = self.bands.iter().map(|band| &band.seats).chain(self.marks().map(|(list, _)| list));
         let entries = lists.map(|list| list.len()).sum::<usize>() + self.skip_rows.len();
         if self.places.is_some() && entries > 0 {
             return Err("a standing section has no rows or seats to name".into());
@@ -86,8 +85,7 @@ impl Section {
         let mut kinds = vec![vec![(category, SeatFlags::default()); count.into()]; labels.len()];
         // Apply the bands and then the marks. A later band replaces an earlier one, whereas marks add up.
         let no_marks = SeatFlags::default();
-        let band_lists = self.bands.iter();
-        let band_lists = band_lists.map(|it| (&it.seats, Some(it.category.as_str()), no_marks));
+        let band_lists = self.bands.iter().map(|band| (&band.seats, Some(band.category.as_str()), no_marks));
         let mark_lists = self.marks().map(|(names, marks)| (names, None, marks));
         for (names, band, marks) in band_lists.chain(mark_lists) {
             for name in names.iter() {
@@ -125,13 +123,10 @@ impl Section {
             match (first.parse::<u16>(), onsale_sheets::column_number(&first)) {
                 (Ok(number), _) => (number.into(), |number| number.to_string()),
                 (_, Some(number)) => (number, letters),
-                _ => {
-                    return Err("`first_row` must be a number or up to three letters, such as \"A\"".into());
-                }
+                _ => return Err("`first_row` must be a number or up to three letters, such as \"A\"".into()),
             };
         let skipped: Vec<String> = self.skip_rows.iter().map(label).collect();
-        let labels = (start..).map(write).filter(|label| !skipped.contains(label));
-        Ok(labels.take(self.rows.unwrap_or(0).into()).collect())
+        Ok((start..).map(write).filter(|label| !skipped.contains(label)).take(self.rows.unwrap_or(0).into()).collect())
     }
 }
 
@@ -151,7 +146,6 @@ fn label(value: &toml::Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_uppercase())
 }
 
-/// Returns `A` for 1 and `AA` for 27.
 fn letters(number: u32) -> String {
     match number.checked_sub(1) {
         Some(rest) => {
@@ -171,7 +165,7 @@ fn select(name: &str, labels: &[String], count: usize) -> Result<(Indexes, Index
         let (first, last) = (find(first.trim())?, find(last.trim())?);
         Some(first.min(last)..=first.max(last))
     };
-    let row = |text: &str| labels.iter().position(|it| it.eq_ignore_ascii_case(text));
+    let row = |text: &str| labels.iter().position(|label| label.eq_ignore_ascii_case(text));
     let seat = |text: &str| {
         let number: usize = text.parse().ok()?;
         number.checked_sub(1).filter(|at| *at < count)

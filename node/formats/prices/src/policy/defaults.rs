@@ -1,4 +1,4 @@
-//! What the omitted keys of a policy mean for one event. The server's table of defaults supplies the values.
+//! The values of the keys that an event's policy omits. The server's table of defaults supplies them.
 
 use onsale_domain::event::options::EventOptions;
 use onsale_domain::event::policy::{Policy, RefundTier, ReturnPolicy};
@@ -6,7 +6,7 @@ use toml::de::DeTable;
 
 use super::entry_faults::entry_faults;
 
-/// Its own default is the behaviour of a sale in which no policy was ever stored.
+/// `PolicyDefaults::default()` is the behaviour of a sale in which no policy was ever stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PolicyDefaults {
     pub refunds_until: RefundEnd,

@@ -8,6 +8,7 @@ use jiff::tz::{Offset, TimeZoneDatabase};
 use onsale_core::bounds::ROWS_MAX;
 use onsale_core::check_in::{CheckInPolicy, EntryRule};
 use onsale_domain::event::policy::Policy;
+use onsale_units::message;
 
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};
@@ -32,21 +33,20 @@ impl Parser<'_> {
         if let Some(entry) = entry.filter(|_| counts_days && zone.is_none()) {
             self.error(entry.span(), "weekdays and times_a_day need a time_zone, like \"Europe/Berlin\"");
         }
-        let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0)));
-        let offsets = offsets.unwrap_or_default();
+        let offsets = zone.and_then(|zone| self.offsets(zone, hour.unwrap_or(0))).unwrap_or_default();
         let values = entry.map(|entry| self.reader.non_empty(entry, "to admit each ticket once"));
         let values = values.unwrap_or_default();
         let tables = values.iter().filter_map(|value| Some((value.span(), value.get_ref().as_table()?)));
         for ((span, table), rule) in tables.zip(&rules) {
             // An empty rule has no conditions, so it would undermine the other rules.
             if table.is_empty() && rules.len() > 1 {
-                self.reader.warn(span, onsale_units::message!("terms.empty"));
+                self.reader.warn(span, message!("terms.empty"));
             } else if misses_its_weekdays(rule, &offsets) {
-                self.reader.warn(span, onsale_units::message!("terms.weekdays"));
+                self.reader.warn(span, message!("terms.weekdays"));
             } else if rules.iter().any(|earlier| uses_up(earlier, rule)) {
-                self.reader.warn(span, onsale_units::message!("products.repeat"));
+                self.reader.warn(span, message!("products.repeat"));
             } else if rules.iter().any(|later| runs_into(rule, later, &offsets)) {
-                self.reader.warn(span, onsale_units::message!("products.midnight"));
+                self.reader.warn(span, message!("products.midnight"));
             }
         }
         CheckInPolicy { rules, offsets }
@@ -60,7 +60,7 @@ impl Parser<'_> {
         }
         let at = rules.len().saturating_sub(policy.inventory.slots.len());
         if at + added.len() > ROWS_MAX {
-            self.error(0..0, onsale_units::message!("terms.many", ROWS_MAX).prefixed("entry"));
+            self.error(0..0, message!("terms.many", ROWS_MAX).prefixed("entry"));
         }
         rules.splice(at..at, added);
     }
@@ -77,12 +77,8 @@ impl Parser<'_> {
                 if let Some(value) = self.reader.table(row).and_then(|mut row| row.get(key))
                     && self.reader.timestamp(value) >= Some(ends_ms)
                 {
-                    self.reader.warn(
-                        value.span(),
-                        format!(
-                            "the {table} never applies: `{key}` must be before the last entry rule or time slot ends"
-                        ),
-                    );
+                    let reason = format!("`{key}` must be before the last entry rule or time slot ends");
+                    self.reader.warn(value.span(), format!("the {table} never applies: {reason}"));
                 }
             }
         }
@@ -95,8 +91,7 @@ impl Parser<'_> {
             self.error(value.span(), format!("{name:?} is not a valid time zone: use a name like Europe/Berlin"));
             return None;
         };
-        let starts_ms = self.cx.starts_at_ms;
-        let first_ms = starts_ms.saturating_sub(YEAR_MS).max(EARLIEST_MS);
+        let first_ms = self.cx.starts_at_ms.saturating_sub(YEAR_MS).max(EARLIEST_MS);
         let first = Timestamp::from_millisecond(first_ms as i64).ok()?;
         let shift_ms = |offset: Offset| (i64::from(offset.seconds()) - 3_600 * i64::from(hour)) * 1_000;
         let mut offsets = vec![(0, shift_ms(zone.to_offset(first)))];
@@ -120,10 +115,7 @@ impl Parser<'_> {
         let per_day_max = self.count(fields.get("times_a_day"));
         let needs_exit = self.flag(fields.get("in_and_out"));
         let pause_ms = self.duration(fields.get("pause"));
-        let is_any = |value: &Value<'_>| {
-            let text = value.get_ref().as_str();
-            text.is_some_and(|text| text.eq_ignore_ascii_case("any"))
-        };
+        let is_any = |value: &Value<'_>| value.get_ref().as_str().is_some_and(|text| text.eq_ignore_ascii_case("any"));
         Some(EntryRule {
             types: self.names(types, &self.cx.types),
             sections: self.section_indices(sections),
@@ -168,6 +160,7 @@ pub(super) fn runs_into(night: &EntryRule, next: &EntryRule, offsets: &[(u64, i6
         && day(night.until_ms - 1) == day(next.from_ms)
 }
 
+/// A rule whose `until_ms` is 0 never ends, and so precedes none.
 fn precedes(earlier: &EntryRule, later: &EntryRule) -> bool {
     (1..=later.from_ms).contains(&earlier.until_ms)
 }

@@ -34,10 +34,10 @@ pub enum EntryFault {
 impl EntryFault {
     pub(super) fn message(&self, policy: &Policy, sections: &[String]) -> Message {
         let name = |section: &u16| sections.get(usize::from(*section)).cloned().unwrap_or_default();
-        let is_own = |rule: &Option<usize>| rule.is_some_and(|at| !policy.entry.rules[at].sections.is_empty());
+        let names_sections = |rule: &Option<usize>| rule.is_some_and(|at| !policy.entry.rules[at].sections.is_empty());
         match self {
             EntryFault::PassEntersOnce { section, .. } => message!("entry.pass", name(section)),
-            EntryFault::AddOnOpensGates { section, rule } if is_own(rule) => {
+            EntryFault::AddOnOpensGates { section, rule } if names_sections(rule) => {
                 message!("entry.add_on_doors", name(section))
             }
             EntryFault::AddOnOpensGates { section, rule: Some(_) } => message!("entry.add_on_covered", name(section)),
@@ -110,22 +110,24 @@ pub fn entry_faults(policy: &Policy) -> Vec<EntryFault> {
     // The rules of time slots come last, and are not the author's.
     let written = &policy.entry.rules[..policy.entry.rules.len().saturating_sub(inventory.slots.len())];
     let rules = if policy.entry.rules.is_empty() { &default[..] } else { written };
-    let of = |section: u16| rules.iter().filter(move |it| it.sections.is_empty() || it.sections.contains(&section));
+    let rules_for =
+        |section: u16| rules.iter().filter(move |it| it.sections.is_empty() || it.sections.contains(&section));
     let mut faults = Vec::new();
 
     for pass in inventory.passes.iter().filter(|it| it.includes.len() > 1) {
-        let is_chosen = || {
+        let is_explicit = || {
             let mut stated = rules.iter().zip(states_times(&policy.source));
             stated.any(|(rule, has_times)| has_times && rule.sections.contains(&pass.section))
         };
-        if of(pass.section).map(|rule| rule.entries_max == 1).reduce(|a, b| a && b) == Some(true) && !is_chosen() {
+        let mut pass_rules = rules_for(pass.section).peekable();
+        if pass_rules.peek().is_some() && pass_rules.all(|rule| rule.entries_max == 1) && !is_explicit() {
             let own = written.iter().position(|rule| rule.sections.contains(&pass.section));
             let rule = own.or_else(|| written.iter().position(|rule| rule.sections.is_empty()));
             faults.push(EntryFault::PassEntersOnce { section: pass.section, rule });
         }
     }
     for add_on in &inventory.additions {
-        if let Some(open) = of(add_on.section).find(|rule| rule.doors.is_empty()) {
+        if let Some(open) = rules_for(add_on.section).find(|rule| rule.doors.is_empty()) {
             let rule = written.iter().position(|rule| rule == open);
             faults.push(EntryFault::AddOnOpensGates { section: add_on.section, rule });
         }

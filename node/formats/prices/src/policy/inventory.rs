@@ -29,6 +29,14 @@ struct Window {
     sold_for_ms: u64,
 }
 
+/// The kind of section that a key accepts.
+#[derive(Clone, Copy, PartialEq)]
+enum Accepts {
+    Any,
+    Seated,
+    Standing,
+}
+
 /// Returns the sections of each timed product, by its lowercase name.
 pub(super) fn timed_products(starts: &[Option<SlotStart>]) -> BTreeMap<String, Vec<u16>> {
     let mut products: BTreeMap<String, Vec<u16>> = BTreeMap::new();
@@ -47,8 +55,8 @@ impl Parser<'_> {
         let inventory = Inventory {
             passes: self.rows(passes, ROWS_MAX, Self::pass),
             additions: self.rows(fields.get("addition"), ROWS_MAX, Self::add_on),
-            tables: self.sections(tables, Some(false)),
-            line: self.rows(fields.get("line"), 1, Self::line).pop(),
+            tables: self.sections(tables, Accepts::Seated),
+            line: self.table(fields.get("line"), Self::line),
             slots: self.slots(fields, entry),
             batches: self.rows(fields.get("batch"), ROWS_MAX, Self::batch),
             corporate: self.rows(fields.get("corporate"), ROWS_MAX, Self::corporate),
@@ -61,10 +69,9 @@ impl Parser<'_> {
     fn check_roles(&mut self, inventory: &Inventory) {
         let passes = inventory.passes.iter();
         let legs = inventory.line.iter().flat_map(|line| line.coaches.concat());
-        let included = passes.clone().flat_map(|pass| pass.includes.clone());
-        let included = BTreeSet::from_iter(included);
+        let included = BTreeSet::from_iter(passes.clone().flat_map(|pass| pass.includes.clone()));
         let roles = (passes.map(|pass| (pass.section, "a pass")))
-            .chain((inventory.additions.iter()).map(|it| (it.section, "an add-on")))
+            .chain(inventory.additions.iter().map(|it| (it.section, "an add-on")))
             .chain(inventory.tables.iter().map(|section| (*section, "tables")))
             .chain(legs.map(|section| (section, "a leg")))
             .chain(included.into_iter().map(|it| (it, "included in a pass")));
@@ -78,13 +85,12 @@ impl Parser<'_> {
         let mut channels: Vec<_> = inventory.corporate.iter().map(|it| it.channel).collect();
         channels.sort_unstable();
         if let Some(pair) = channels.windows(2).find(|pair| pair[0] == pair[1]) {
-            let message = format!("the corporate channel {} is listed twice", pair[0].0);
-            self.error(0..0, message);
+            self.error(0..0, format!("the corporate channel {} is listed twice", pair[0].0));
         }
     }
 
-    /// Reads a sorted set of sections. `must_be_standing` can require them to be standing (`true`) or seated (`false`).
-    fn sections(&mut self, value: Option<&Value<'_>>, must_be_standing: Option<bool>) -> Vec<u16> {
+    /// Reads a sorted set of sections.
+    fn sections(&mut self, value: Option<&Value<'_>>, accepts: Accepts) -> Vec<u16> {
         let (mut sections, mut products) = (Vec::new(), BTreeSet::new());
         for item in self.list(value) {
             // The name of a timed product stands for all its slots, unless a section has that name.
@@ -101,14 +107,12 @@ impl Parser<'_> {
         for section in sections.iter().map(|section| usize::from(*section)) {
             // A standing section has no seat count.
             let is_standing = self.cx.seats.get(section).is_some_and(Option::is_none);
-            if let Some(value) = value.filter(|_| must_be_standing == Some(!is_standing)) {
+            let (opposite, has) =
+                if is_standing { (Accepts::Seated, "no seats") } else { (Accepts::Standing, "seats") };
+            if let Some(value) = value.filter(|_| accepts == opposite) {
                 let name = &self.cx.sections[section];
-                let has = if is_standing { "no seats" } else { "seats" };
-                let message = format!(
-                    "{name:?} has {has}: tables need seated sections, and passes and add-ons \
-                                     need standing sections"
-                );
-                self.error(value.span(), message);
+                let reason = "tables need seated sections, and passes and add-ons need standing sections";
+                self.error(value.span(), format!("{name:?} has {has}: {reason}"));
             }
         }
         sections
@@ -130,17 +134,17 @@ impl Parser<'_> {
         &mut self,
         fields: &mut Fields<'_, '_>,
         key: &'static str,
-        must_be_standing: Option<bool>,
+        accepts: Accepts,
     ) -> Option<Vec<u16>> {
         let value = fields.require(key, &mut self.reader)?;
         if self.list(Some(value)).is_empty() {
             self.error(value.span(), "must name a section");
         }
-        Some(self.sections(Some(value), must_be_standing)).filter(|sections| !sections.is_empty())
+        Some(self.sections(Some(value), accepts)).filter(|sections| !sections.is_empty())
     }
 
     fn single_section(&mut self, fields: &mut Fields<'_, '_>) -> Option<u16> {
-        let sections = self.required_sections(fields, "section", Some(true))?;
+        let sections = self.required_sections(fields, "section", Accepts::Standing)?;
         if sections.len() > 1 {
             self.error(fields.span(), "`section` must name exactly one section");
         }
@@ -149,17 +153,16 @@ impl Parser<'_> {
 
     fn pass(&mut self, fields: &mut Fields<'_, '_>) -> Option<Pass> {
         let section = self.single_section(fields);
-        let includes = self.required_sections(fields, "includes", Some(true));
+        let includes = self.required_sections(fields, "includes", Accepts::Standing);
         if includes.as_ref().is_some_and(|all| all.len() > ROWS_MAX) {
-            let message = format!("a pass can include at most {ROWS_MAX} sections");
-            self.error(fields.span(), message);
+            self.error(fields.span(), format!("a pass can include at most {ROWS_MAX} sections"));
         }
         Some(Pass { section: section?, includes: includes? })
     }
 
     fn add_on(&mut self, fields: &mut Fields<'_, '_>) -> Option<AddOn> {
         let with = self.restriction(fields.get("with"), "section");
-        let with = self.sections(with, None);
+        let with = self.sections(with, Accepts::Any);
         let section = self.single_section(fields)?;
         Some(AddOn { section, with })
     }
@@ -167,11 +170,10 @@ impl Parser<'_> {
     fn batch(&mut self, fields: &mut Fields<'_, '_>) -> Option<Batch> {
         let (from_ms, until_ms) = self.reader.period(fields);
         let channels = self.restriction(fields.get("channels"), "channel");
-        let channels = self.list(channels).into_iter();
-        let channels = channels.filter_map(|value| self.channel(value)).collect();
-        let up_to = (fields.get("up_to")).and_then(|value| self.reader.count(value, 1..u32::MAX));
+        let channels = self.list(channels).into_iter().filter_map(|value| self.channel(value)).collect();
+        let up_to = fields.get("up_to").and_then(|value| self.reader.count(value, 1..u32::MAX));
         Some(Batch {
-            sections: self.required_sections(fields, "sections", None)?,
+            sections: self.required_sections(fields, "sections", Accepts::Any)?,
             channels,
             from_ms,
             until_ms,
@@ -185,7 +187,7 @@ impl Parser<'_> {
     }
 
     fn corporate(&mut self, fields: &mut Fields<'_, '_>) -> Option<CorporateChannel> {
-        let channel = (fields.require("channel", &mut self.reader)).and_then(|value| self.channel(value));
+        let channel = fields.require("channel", &mut self.reader).and_then(|value| self.channel(value));
         let hold_ms = self.duration_up_to(fields, "hold", HOLD_MAX_MS, "45 days");
         let tickets = fields.require("tickets", &mut self.reader);
         let tickets_max = self.count(tickets);
@@ -201,7 +203,7 @@ impl Parser<'_> {
         let types = self.names(types, &self.cx.types);
         let buyers = fields.require("buyers", &mut self.reader);
         let buyers = buyers.and_then(|value| self.reader.count(value, 2..u32::from(GROUP_MAX) + 1));
-        let is_returnable = fields.get("returnable").and_then(|value| self.reader.flag(value));
+        let is_returnable = self.reader.flag(fields.get("returnable"));
         let is_returnable = is_returnable.unwrap_or(!self.cx.defaults.group_tickets_are_final);
         let within_ms = self.duration_up_to(fields, "within", YEAR_MS, "a year")?;
         Some((GroupBuyingPolicy { types, buyers: buyers? as u16, within_ms }, is_returnable))
@@ -218,8 +220,7 @@ impl Parser<'_> {
         let value = fields.require(key, &mut self.reader)?;
         let duration_ms = self.duration(Some(value));
         if !(1..=max_ms).contains(&duration_ms) {
-            let message = format!("must be longer than zero and at most {max_text}");
-            self.error(value.span(), message);
+            self.error(value.span(), format!("must be longer than zero and at most {max_text}"));
         }
         Some(duration_ms)
     }
@@ -229,11 +230,8 @@ impl Parser<'_> {
         let lasts_ms = self.duration_up_to(fields, "lasts", YEAR_MS, "a year")?;
         let sold_for_ms = sold_for.map_or(lasts_ms, |value| self.duration(Some(value)));
         if sold_for_ms > lasts_ms {
-            self.error(
-                fields.span(),
-                "`sold_for` must not be longer than `lasts`, or tickets would be sold after \
-                 entry has closed",
-            );
+            let message = "`sold_for` must not be longer than `lasts`, or tickets would be sold after entry has closed";
+            self.error(fields.span(), message);
         }
         Some(Window { early_ms: self.duration(early), lasts_ms, sold_for_ms })
     }
@@ -242,13 +240,12 @@ impl Parser<'_> {
     /// once, around that time.
     fn slots(&mut self, fields: &mut Fields<'_, '_>, entry: &mut CheckInPolicy) -> Vec<Slot> {
         let (value, zone) = (fields.get("slots"), fields.get("time_zone"));
-        let Some((value, window)) = value.zip(self.rows(value, 1, Self::window).pop()) else {
+        let Some((value, window)) = value.zip(self.table(value, Self::window)) else {
             return Vec::new();
         };
         let zone = zone.and_then(|zone| TimeZoneDatabase::bundled().get(zone.get_ref().as_str()?.trim()).ok());
         let Some(zone) = zone else {
-            let message = "time slots need a time_zone, like \"Europe/Berlin\"";
-            self.error(value.span(), message);
+            self.error(value.span(), "time slots need a time_zone, like \"Europe/Berlin\"");
             return Vec::new();
         };
         let (mut slots, mut untimed_sections) = (Vec::new(), Vec::new());

@@ -45,15 +45,13 @@ impl Parser<'_> {
                 Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
             });
             let Some((hour @ 0..24, minute @ 0..60)) = parsed else {
-                let message = format!("{text:?} is not a valid time, such as \"06:24\"");
-                self.error(time.span(), message);
+                self.error(time.span(), format!("{text:?} is not a valid time, such as \"06:24\""));
                 return None;
             };
             clock.push(hour * 60 + minute);
         }
         if clock.len() != stops {
-            let message = format!("needs one time for each of the {stops} stops");
-            self.error(value.span(), message);
+            self.error(value.span(), format!("needs one time for each of the {stops} stops"));
             return None;
         }
         let (mut minutes, mut total) = (vec![0], 0);
@@ -73,10 +71,7 @@ impl Parser<'_> {
         let error = if !(2..=STOPS_MAX).contains(&stops.len()) {
             format!("a line needs 2 to {STOPS_MAX} stops")
         } else if sorted[0].is_empty() || stops.iter().any(|stop| stop.len() > ID_MAX) {
-            format!(
-                "a stop's name must contain a letter or digit and be at most {ID_MAX} bytes \
-                 long"
-            )
+            format!("a stop's name must contain a letter or digit and be at most {ID_MAX} bytes long")
         } else if sorted.windows(2).any(|pair| pair[0] == pair[1]) {
             "two stops have the same name".to_owned()
         } else {
@@ -95,19 +90,16 @@ impl Parser<'_> {
             let fares = fares.map(|fare| self.reader.count(fare, 1..FARE_MAX + 1));
             leg_fares = fares.collect::<Option<_>>()?;
             if leg_fares.len() != legs || leg_fares.iter().sum::<u32>() > FARE_MAX {
-                let message = format!(
-                    "needs one fare for each of the {legs} legs, adding up to at most \
-                     {FARE_MAX}"
-                );
+                let message = format!("needs one fare for each of the {legs} legs, adding up to at most {FARE_MAX}");
                 self.error(value.span(), message);
                 return None;
             }
         }
-        let from = |from: usize| {
+        let fares_from = |from: usize| {
             let sum = |to: usize| leg_fares[from..to].iter().sum::<u32>() as u16;
             (from + 1..=legs).map(sum).collect()
         };
-        Some((0..legs).map(from).collect())
+        Some((0..legs).map(fares_from).collect())
     }
 
     /// Reads a through fare, which overrides the sum of a trip's legs. Returns the two stops' indices and the fare.
@@ -169,14 +161,11 @@ impl Parser<'_> {
             coaches.push(sections);
         }
         if coaches.is_empty() {
-            let message = format!("the plan has no section like \"Coach 1 ({} – {})\"", stops[0], stops[1]);
-            self.error(value.span(), message);
+            self.error(value.span(), format!("the plan has no section like \"Coach 1 ({} – {})\"", stops[0], stops[1]));
         }
         if seat_legs > SEAT_LEGS_MAX {
-            let message = format!(
-                "the line has {seat_legs} seat-legs (seats times legs), but the limit is \
-                 {SEAT_LEGS_MAX}"
-            );
+            let message =
+                format!("the line has {seat_legs} seat-legs (seats times legs), but the limit is {SEAT_LEGS_MAX}");
             self.error(value.span(), message);
         }
         Some(coaches)

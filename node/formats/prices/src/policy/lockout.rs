@@ -39,21 +39,21 @@ impl Period {
         Period { from_ms: rule.from_ms, until_ms: if rule.until_ms == 0 { u64::MAX } else { rule.until_ms } }
     }
 
-    fn limits(self) -> impl Iterator<Item = u64> {
+    fn bounds(self) -> impl Iterator<Item = u64> {
         [self.from_ms, self.until_ms].into_iter().filter(|at_ms| (1..u64::MAX).contains(at_ms))
     }
 
-    /// Returns whether it has limits, none of which the others have.
+    /// Returns whether it has a start or an end, and shares neither with the others.
     fn is_unlike(self, others: &[Period]) -> bool {
         let is_shared = |it: &Period| {
             (self.from_ms > 0 && it.from_ms == self.from_ms)
                 || (self.until_ms < u64::MAX && it.until_ms == self.until_ms)
         };
-        self.limits().next().is_some() && !others.iter().any(is_shared)
+        self.bounds().next().is_some() && !others.iter().any(is_shared)
     }
 
     /// Returns whether the others leave out some of its time from `from_ms` on.
-    fn exceeds(self, others: &[Period], from_ms: u64) -> bool {
+    fn has_time_outside(self, others: &[Period], from_ms: u64) -> bool {
         let mut at_ms = self.from_ms.max(from_ms);
         while let Some(next) = others.iter().find(|it| (it.from_ms..it.until_ms).contains(&at_ms)) {
             at_ms = next.until_ms;
@@ -68,9 +68,7 @@ fn periods(policy: &Policy, kind: &str, section: u16, is_at_door: &dyn Fn(&Entry
         return vec![Period::of(&EntryRule::default())];
     }
     let applies = |rule: &&EntryRule| {
-        (rule.types.is_empty() || rule.types.iter().any(|it| it.eq_ignore_ascii_case(kind)))
-            && (rule.sections.is_empty() || rule.sections.contains(&section))
-            && is_at_door(rule)
+        rule.is_for_type(kind) && (rule.sections.is_empty() || rule.sections.contains(&section)) && is_at_door(rule)
     };
     policy.entry.rules.iter().filter(applies).map(Period::of).collect()
 }
@@ -84,27 +82,28 @@ impl EntryChange<'_> {
     }
 
     /// Returns whether the tickets of a type and a section would be turned away, or lose time to stale rules.
-    pub fn locks_out(&self, class: (&str, u16)) -> bool {
-        let (kind, section) = class;
-        let both = |is_at_door: &dyn Fn(&EntryRule) -> bool| {
+    pub fn locks_out(&self, (kind, section): (&str, u16)) -> bool {
+        let old_and_new = |is_at_door: &dyn Fn(&EntryRule) -> bool| {
             [self.old, self.new].map(|it| periods(it, kind, section, is_at_door))
         };
         // A door may be closed or renamed, as long as another one is open.
-        let loses_at = |[old, new]: [Vec<Period>; 2]| !new.is_empty() && self.is_wrong(&old, &new);
+        let loses_at = |[old, new]: [Vec<Period>; 2]| !new.is_empty() && self.takes_entry_away(&old, &new);
         let rules = self.old.entry.rules.iter().chain(&self.new.entry.rules);
         let doors = BTreeSet::from_iter(rules.flat_map(|rule| &rule.doors));
-        let [old, new] = both(&|_| true);
-        self.is_wrong(&old, &new)
-            || loses_at(both(&|rule| rule.doors.is_empty()))
-            || doors.into_iter().any(|door| loses_at(both(&|rule| rule.is_at_gate(door))))
+        let [old, new] = old_and_new(&|_| true);
+        self.takes_entry_away(&old, &new)
+            || loses_at(old_and_new(&|rule| rule.doors.is_empty()))
+            || doors.into_iter().any(|door| loses_at(old_and_new(&|rule| rule.is_at_gate(door))))
     }
 
-    fn is_wrong(&self, old: &[Period], new: &[Period]) -> bool {
-        // Times that miss the event are worth nothing, so they can be corrected.
-        let is_lost = |it: &Period| self.is_in_time(it, self.old) && it.exceeds(new, self.now_ms);
+    /// Returns whether ticket holders lose entry time, and either get none during the event or lose it to a stale file.
+    fn takes_entry_away(&self, old: &[Period], new: &[Period]) -> bool {
+        // Old times that miss the event are no loss, so they can be corrected.
+        let is_lost = |it: &Period| self.is_during_event(it, self.old) && it.has_time_outside(new, self.now_ms);
         let lost = Vec::from_iter(old.iter().copied().filter(is_lost));
         let last_ms = self.ends_ms.unwrap_or(u64::MAX);
-        let is_kept = |it: &Period| self.is_in_time(it, self.new) || self.lasts_until_start(it) && it.from_ms < last_ms;
+        let is_kept =
+            |it: &Period| self.is_during_event(it, self.new) || self.lasts_until_start(it) && it.from_ms < last_ms;
         !lost.is_empty() && (!new.iter().any(is_kept) || self.is_file && self.is_stale(old, new, &lost))
     }
 
@@ -112,24 +111,25 @@ impl EntryChange<'_> {
         period.until_ms.saturating_add(CLOSES_EARLY_MS) >= self.starts_ms
     }
 
-    /// The end of an event follows its rules, so a period that begins days after the start counts only if another one of
-    /// its policy is on the first day.
-    fn is_in_time(&self, period: &Period, policy: &Policy) -> bool {
+    /// Returns whether a period falls within the event. The event's end is derived from its rules, so a period that
+    /// begins days after the start counts only if another one of its policy is on the first day.
+    fn is_during_event(&self, period: &Period, policy: &Policy) -> bool {
         let is_early_enough = |it: &Period| it.from_ms <= self.starts_ms.saturating_add(DAY_MS);
         let is_first_day = |it: Period| it.from_ms > 0 && is_early_enough(&it) && self.lasts_until_start(&it);
         self.lasts_until_start(period)
             && (is_early_enough(period) || policy.entry.rules.iter().map(Period::of).any(is_first_day))
     }
 
+    /// Returns whether the new times look as if they were written for another date.
     fn is_stale(&self, old: &[Period], new: &[Period], lost: &[Period]) -> bool {
         // A move replaces all times of a rule, and gains time at one end. An edit keeps one time, or only narrows.
         let replaced = Vec::from_iter(lost.iter().filter(|it| it.is_unlike(new)));
-        let is_shifted = !replaced.is_empty() && new.iter().any(|it| it.is_unlike(old) && it.exceeds(old, 0));
+        let is_shifted = !replaced.is_empty() && new.iter().any(|it| it.is_unlike(old) && it.has_time_outside(old, 0));
         let admits_at_start = |it: &Period| it.from_ms <= self.starts_ms && self.lasts_until_start(it);
         let loses_start = replaced.iter().copied().any(admits_at_start) && !new.iter().any(admits_at_start);
         let earlier = self.history.iter().filter(|it| ![0, self.starts_ms].contains(&it.starts_at_ms));
-        let mut earlier_times = earlier.flat_map(|it| &it.entry.rules).flat_map(|rule| Period::of(rule).limits());
-        let has = |periods: &[Period], at_ms: u64| periods.iter().flat_map(|it| it.limits()).any(|it| it == at_ms);
+        let mut earlier_times = earlier.flat_map(|it| &it.entry.rules).flat_map(|rule| Period::of(rule).bounds());
+        let has = |periods: &[Period], at_ms: u64| periods.iter().flat_map(|it| it.bounds()).any(|it| it == at_ms);
         is_shifted || loses_start || earlier_times.any(|at_ms| has(new, at_ms) && !has(old, at_ms))
     }
 }

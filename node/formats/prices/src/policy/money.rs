@@ -20,8 +20,7 @@ impl Parser<'_> {
     pub(super) fn returns(&mut self, fields: &mut Fields<'_, '_>) -> Option<ReturnPolicy> {
         let mut tiers = self.rows(fields.get("refund_tiers"), ROWS_MAX, Self::tier);
         tiers.sort_by_key(|tier| Reverse(tier.before_ms));
-        let mut pairs = tiers.windows(2);
-        if pairs.any(|pair| pair[0].before_ms == pair[1].before_ms) {
+        if tiers.windows(2).any(|pair| pair[0].before_ms == pair[1].before_ms) {
             self.error(fields.span(), onsale_units::message!("terms.tiers"));
         }
         let until = self.choice(fields.get("until"), &[("start", RefundEnd::Start), ("end", RefundEnd::End)]);
@@ -32,22 +31,18 @@ impl Parser<'_> {
             self.error(fields.span(), "refunds cannot end at the start: set the event's start time first");
         }
         tiers.extend(default);
-        let with_fees = fields.get("booking_fees_too").and_then(|value| self.reader.flag(value));
+        let with_fees = self.reader.flag(fields.get("booking_fees_too"));
         Some(ReturnPolicy {
             refund_tiers: tiers,
             with_fees: with_fees.unwrap_or(default.is_some()),
             never: self.names(fields.get("never"), &self.cx.types),
-            exchange: self.rows(fields.get("exchange"), 1, Self::tier).pop().or(default),
+            exchange: self.table(fields.get("exchange"), Self::tier).or(default),
         })
     }
 
     fn tier(&mut self, fields: &mut Fields<'_, '_>) -> Option<RefundTier> {
         if self.cx.starts_at_ms == 0 {
-            self.error(
-                fields.span(),
-                "`before` counts back from the event's start: set the event's start time \
-                 first",
-            );
+            self.error(fields.span(), "`before` counts back from the event's start: set the event's start time first");
         }
         let before = fields.require("before", &mut self.reader);
         Some(RefundTier {
@@ -96,8 +91,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Finds a partner by ID or name. `self.partners` lists both for each partner, so entry `n` belongs to partner `n /
-    /// 2`.
+    /// Finds a partner by ID or name. Entry `n` of `self.partners` belongs to partner `n / 2`.
     fn partner(&mut self, fields: &mut Fields<'_, '_>) -> Option<PartnerId> {
         let value = fields.require("partner", &mut self.reader)?;
         let text = self.reader.text(value)?;

@@ -24,10 +24,9 @@ fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
         return Vec::new();
     };
     let (mut reader, mut times) = (Reader::new(source, parse_time), Vec::new());
-    let rules = Fields::root(&table).get("entry").map(|rules| reader.list(rules));
-    for rule in rules.unwrap_or_default() {
+    for mut rule in reader.tables(Fields::root(&table).get("entry")) {
         for (key, is_end) in [("from", false), ("until", true)] {
-            if let Some(value) = reader.table(rule).and_then(|mut rule| rule.get(key))
+            if let Some(value) = rule.get(key)
                 && let Some(at_ms) = reader.timestamp(value)
             {
                 times.push(EntryTime { is_end, at_ms: at_ms as i64, span: value.span() });
@@ -45,8 +44,8 @@ fn find_confirmed_start(source: &str, parse_time: TimeParser) -> Option<EntryTim
     Some(EntryTime { is_end: false, at_ms: at_ms as i64, span: value.span() })
 }
 
-/// Returns the start for which a policy says that its entry times are meant. Unlike a flag, this choice does not outlast
-/// a move of the event in a file that nobody updates.
+/// Reads `entry_times_for`: the event start for which the entry times were written. Unlike a flag, it stops matching
+/// if the event moves and nobody updates the file.
 pub fn confirmed_start(source: &str, parse_time: TimeParser) -> Option<u64> {
     find_confirmed_start(source, parse_time).map(|time| time.at_ms as u64)
 }
@@ -106,8 +105,8 @@ pub fn missed_rules(policy: &Policy, ends_ms: u64) -> usize {
         // Look only at the part of the rule after the start. An open-ended rule lasts until the event ends.
         let from_ms = rule.from_ms.max(starts_ms);
         let until_ms = if rule.until_ms > 0 { rule.until_ms } else { ends_ms.max(from_ms + 1) };
-        let rest = EntryRule { from_ms, until_ms, weekdays: rule.weekdays, ..EntryRule::default() };
-        starts_ms > 0 && (until_ms <= from_ms || misses_its_weekdays(&rest, &policy.entry.offsets))
+        let after_start = EntryRule { from_ms, until_ms, weekdays: rule.weekdays, ..EntryRule::default() };
+        starts_ms > 0 && (until_ms <= from_ms || misses_its_weekdays(&after_start, &policy.entry.offsets))
     };
     policy.entry.rules.iter().filter(is_missed).count()
 }

@@ -1,7 +1,7 @@
 //! The layout of name badges: eight of 90 × 60 mm on an A4 page, with lines to cut along.
 
 use super::glyphs::Glyphs;
-use super::page::{self, INK, MUTED, Page, Sheet, bold, regular};
+use super::page::{self, END, INK, MUTED, Page, START, Sheet, bold, regular};
 
 pub(crate) const PER_PAGE: usize = 8;
 
@@ -23,7 +23,6 @@ pub struct Badge {
     pub number: String,
 }
 
-/// Draws a page.
 pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs) -> Sheet {
     let mut page = Page::new(glyphs);
     for (at, badge) in badges.iter().enumerate() {
@@ -37,9 +36,9 @@ pub fn draw(title: &str, badges: &[Badge], glyphs: &mut Glyphs) -> Sheet {
         let beside_code = if badge.code.is_empty() { right } else { code_left };
         for (text, style, right, offset, height) in [
             (title, bold(10.0, INK), right, PADDING, 14.0),
-            (&badge.name, bold(24.0, INK).aligned(0.0, 1.0), right, 28.0, 54.0),
+            (&badge.name, bold(24.0, INK).aligned(START, END), right, 28.0, 54.0),
             (&badge.subtitle, regular(13.0, INK), beside_code, 84.0, 35.0),
-            (&badge.product, bold(10.0, INK).aligned(0.0, 1.0), beside_code, 120.0, 27.0),
+            (&badge.product, bold(10.0, INK).aligned(START, END), beside_code, 120.0, 27.0),
             (&badge.number, regular(8.0, MUTED), beside_code, 148.0, 11.0),
         ] {
             page.text(text, style, left..right, top + offset, height);

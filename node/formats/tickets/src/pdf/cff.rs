@@ -20,6 +20,18 @@ const OPERANDS_MAX: usize = 48;
 /// How far a point may move when two curves are joined, mostly along the curve. In a title, this is 0.03 mm.
 const TOLERANCE: f32 = 3.0;
 
+// The operators of dictionaries, by their names in the CFF specification.
+const NOTICE: &[u8] = &[1];
+const FONT_BBOX: &[u8] = &[5];
+const CHARSET: &[u8] = &[15];
+const CHAR_STRINGS: &[u8] = &[17];
+const PRIVATE: &[u8] = &[18];
+const DEFAULT_WIDTH_X: &[u8] = &[20];
+const ROS: &[u8] = &[12, 30];
+const CID_COUNT: &[u8] = &[12, 34];
+const FD_ARRAY: &[u8] = &[12, 36];
+const FD_SELECT: &[u8] = &[12, 37];
+
 pub type Point = (i32, i32);
 
 /// A part of a charstring that draws a glyph wherever it starts.
@@ -35,9 +47,7 @@ impl Outline {
         let round = |(x, y): (f32, f32)| -> Point {
             (i32::from((x * scale).round() as i16), i32::from((y * scale).round() as i16))
         };
-        let [PathElement::MoveTo { x, y }, rest @ ..] = path else {
-            return None;
-        };
+        let [PathElement::MoveTo { x, y }, rest @ ..] = path else { return None };
         let mut pen = (*x, *y);
         let start = round(pen);
         // The program's last operator, its number of operands, and the operator that may continue it.
@@ -72,7 +82,7 @@ impl Outline {
                 (last, pending) = (operator, 0);
             }
             pending += operands.len();
-            operands.into_iter().for_each(|it| number(&mut program, it));
+            operands.into_iter().for_each(|operand| number(&mut program, operand));
             program.push(last);
             continuing = (next != MOVE).then_some(next);
         }
@@ -127,7 +137,8 @@ impl Charstring {
     }
 
     pub fn draw(&mut self, outline: &Outline, (x, y): Point) {
-        step(&mut self.program, self.pen, (outline.start.0 + x, outline.start.1 + y));
+        number(&mut self.program, outline.start.0 + x - self.pen.0);
+        number(&mut self.program, outline.start.1 + y - self.pen.1);
         self.program.push(MOVE);
         self.program.extend(&outline.program);
         self.pen = (outline.end.0 + x, outline.end.1 + y);
@@ -146,19 +157,19 @@ pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Ve
     let charset = [&[2, 0, 1][..], &(count - 1).to_be_bytes()].concat();
     let selector = [&[3, 0, 1, 0, 0, 0][..], &(count + 1).to_be_bytes()].concat();
     // Some readers refuse an empty private dictionary, so it states the default width.
-    let private = dictionary(&[(&[0], &[20])]);
+    let private = dictionary(&[(&[0], DEFAULT_WIDTH_X)]);
     // Numbers in dictionaries have a fixed length, so the offsets do not change the length of what contains them.
     let front = |[charset, selector, fonts, glyphs]: [i32; 4]| {
         let top = dictionary(&[
             // The font's own strings are numbered from 391.
-            (&[391, 392, 0], &[12, 30]),
-            (&[393], &[1]),
-            (&BOUNDS, &[5]),
-            (&[i32::from(count) + 1], &[12, 34]),
-            (&[charset], &[15]),
-            (&[selector], &[12, 37]),
-            (&[fonts], &[12, 36]),
-            (&[glyphs], &[17]),
+            (&[391, 392, 0], ROS),
+            (&[393], NOTICE),
+            (&BOUNDS, FONT_BBOX),
+            (&[i32::from(count) + 1], CID_COUNT),
+            (&[charset], CHARSET),
+            (&[selector], FD_SELECT),
+            (&[fonts], FD_ARRAY),
+            (&[glyphs], CHAR_STRINGS),
         ]);
         let strings = ["Adobe", "Identity", copyright].map(str::as_bytes);
         // The header is first, and an empty list of subroutines last.
@@ -169,7 +180,7 @@ pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Ve
         file.extend(part);
         (file.len() - part.len()) as i32
     };
-    let subfont = dictionary(&[(&[private.len() as i32, append(&private)], &[18])]);
+    let subfont = dictionary(&[(&[private.len() as i32, append(&private)], PRIVATE)]);
     let mut glyphs: Vec<&[u8]> = vec![&[END]];
     glyphs.extend(charstrings.iter().map(AsRef::<[u8]>::as_ref));
     let front = front([charset, selector, index(&[subfont.as_slice()]), index(&glyphs)].map(|part| append(&part)));
@@ -177,7 +188,7 @@ pub fn font(name: &str, copyright: &str, charstrings: &[impl AsRef<[u8]>]) -> Ve
     file
 }
 
-/// Encodes entries of operands and their operator.
+/// Encodes entries of operands and their operator. The byte 29 introduces a 32-bit operand.
 fn dictionary(entries: &[(&[i32], &[u8])]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (operands, operator) in entries {
@@ -205,11 +216,7 @@ fn index(items: &[&[u8]]) -> Vec<u8> {
     bytes
 }
 
-fn step(program: &mut Vec<u8>, from: Point, to: Point) {
-    number(program, to.0 - from.0);
-    number(program, to.1 - from.1);
-}
-
+/// Appends an operand in the shortest of the encodings of Type 2 charstrings.
 fn number(program: &mut Vec<u8>, value: i32) {
     match value {
         -107..=107 => program.push((value + 139) as u8),

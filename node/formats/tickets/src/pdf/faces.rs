@@ -54,9 +54,9 @@ pub struct Face {
 /// Returns the directories in which the user and the system install fonts.
 pub(crate) fn system_directories() -> Vec<PathBuf> {
     let variable = |name: &str| env::var_os(name).filter(|value| !value.is_empty());
-    let mut all = Vec::from_iter(variable("XDG_DATA_HOME").map(|it| Path::new(&it).join("fonts")));
+    let mut all = Vec::from_iter(variable("XDG_DATA_HOME").map(|path| Path::new(&path).join("fonts")));
     if let Some(home) = variable("HOME") {
-        all.extend([".local/share/fonts", ".fonts", "Library/Fonts"].map(|it| Path::new(&home).join(it)));
+        all.extend([".local/share/fonts", ".fonts", "Library/Fonts"].map(|path| Path::new(&home).join(path)));
     }
     let shared = variable("XDG_DATA_DIRS").unwrap_or_else(|| "/usr/local/share:/usr/share".into());
     all.extend(env::split_paths(&shared).map(|path| path.join("fonts")));
@@ -64,7 +64,6 @@ pub(crate) fn system_directories() -> Vec<PathBuf> {
     all
 }
 
-/// Returns the faces of a file.
 pub(crate) fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
     FontFile::at(path)?;
     let mut database = Database::new();
@@ -72,7 +71,6 @@ pub(crate) fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
     Ok(sorted_faces(database))
 }
 
-/// Returns the faces of all files below a directory.
 pub(crate) fn list_directory(path: &Path) -> Vec<Listed> {
     let mut database = Database::new();
     database.load_fonts_dir(path);
@@ -116,22 +114,22 @@ impl Listed {
             return None;
         }
         let (family, os2) = (&info.families.first()?.0, font.os2().ok());
-        let axes = font.fvar().and_then(|it| it.axes()).unwrap_or_default();
-        let axis = axes.iter().find(|it| it.axis_tag() == WEIGHT_AXIS);
+        let axes = font.fvar().and_then(|table| table.axes()).unwrap_or_default();
+        let axis = axes.iter().find(|axis| axis.axis_tag() == WEIGHT_AXIS);
         Some(Face {
             file: self.file.clone(),
             index: info.index,
             listed: self.clone(),
             family: family.clone(),
-            weights: axis.map_or((info.weight.0, info.weight.0), |it| {
-                (it.min_value().to_f32() as u16, it.max_value().to_f32() as u16)
+            weights: axis.map_or((info.weight.0, info.weight.0), |axis| {
+                (axis.min_value().to_f32() as u16, axis.max_value().to_f32() as u16)
             }),
             is_plain: info.style == Style::Normal && info.stretch == Stretch::Normal && !family.contains("Mono"),
             has_shaping_rules: has(b"GSUB") || has(b"morx"),
             // The value 2 is "Restricted License embedding".
-            forbids_embedding: os2.as_ref().is_some_and(|it| it.fs_type() & 0xf == 2),
+            forbids_embedding: os2.as_ref().is_some_and(|table| table.fs_type() & 0xf == 2),
             glyph_count: font.maxp().ok()?.num_glyphs().into(),
-            code_pages: os2.and_then(|it| it.ul_code_page_range_1()).unwrap_or(0),
+            code_pages: os2.and_then(|table| table.ul_code_page_range_1()).unwrap_or(0),
             characters: OnceLock::new(),
         })
     }

@@ -5,6 +5,7 @@ use std::iter::once;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_script::Script;
@@ -20,11 +21,11 @@ const EVENTS_MAX: usize = 20;
 pub(crate) struct MissingScripts {
     scripts: Mutex<BTreeMap<&'static str, (char, Instant)>>,
     /// The events that have lacked one of these scripts, with the latest first.
-    events: Mutex<VecDeque<(u64, &'static str)>>,
+    events: Mutex<VecDeque<(SaleId, &'static str)>>,
 }
 
 impl MissingScripts {
-    pub fn record(&self, character: char, event_id: Option<u64>) {
+    pub fn record(&self, character: char, event_id: Option<SaleId>) {
         let name = match Script::from(character) {
             // No font would help with unassigned or private characters.
             Script::Unknown => return,
@@ -34,14 +35,14 @@ impl MissingScripts {
         lock(&self.scripts).insert(name, (character, Instant::now()));
         if let Some(event_id) = event_id {
             let mut events = lock(&self.events);
-            events.retain(|it| *it != (event_id, name));
+            events.retain(|entry| *entry != (event_id, name));
             events.push_front((event_id, name));
             events.truncate(EVENTS_MAX);
         }
     }
 
-    pub fn events(&self) -> Vec<u64> {
-        lock(&self.events).iter().map(|it| it.0).collect()
+    pub fn events(&self) -> Vec<SaleId> {
+        lock(&self.events).iter().map(|(event_id, _)| *event_id).collect()
     }
 
     /// Forgets the scripts that have a font by now, and returns the others.
@@ -51,7 +52,7 @@ impl MissingScripts {
             fonts.refresh(Duration::ZERO);
         }
         scripts.retain(|_, (character, at)| at.elapsed() < REPORT_LIFETIME && !fonts.has(*character));
-        lock(&self.events).retain(|it| scripts.contains_key(it.1));
+        lock(&self.events).retain(|(_, script)| scripts.contains_key(script));
         scripts.keys().map(|name| name.replace('_', " ")).collect()
     }
 }

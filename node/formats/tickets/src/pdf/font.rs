@@ -31,7 +31,7 @@ impl Font {
         let instance =
             harfrust::Font::new(file, index)?.instance_builder().variations([(WEIGHT_AXIS, f32::from(weight))]).build();
         let mut postscript_name = name(&instance, NameId::POSTSCRIPT_NAME).unwrap_or_default();
-        postscript_name.retain(|it| it.is_ascii_alphanumeric() || it == '-');
+        postscript_name.retain(|c| c.is_ascii_alphanumeric() || c == '-');
         postscript_name.truncate(63);
         Some(Font {
             name: postscript_name,
@@ -47,7 +47,7 @@ impl Font {
     /// Returns false if the outline of a letter or digit is damaged or blank, so that the next font is used.
     pub(crate) fn can_draw(&self, character: char) -> bool {
         let glyph = self.instance.charmap().map_unicode(character);
-        glyph.is_some_and(|it| !character.is_alphanumeric() || self.outline(it.to_u32()).is_some())
+        glyph.is_some_and(|id| !character.is_alphanumeric() || self.outline(id.to_u32()).is_some())
     }
 
     /// Replaces the characters in a buffer with positioned glyphs, and returns whether that worked.
@@ -60,8 +60,9 @@ impl Font {
     fn plan(&self, buffer: &Buffer) -> Arc<ShapePlan> {
         let (direction, script, language) = (buffer.direction(), buffer.script(), buffer.language());
         let mut plans = lock(&self.plans);
-        if let Some(plan) =
-            plans.iter().find(|it| (it.direction(), it.script(), it.language()) == (direction, script, language))
+        if let Some(plan) = plans
+            .iter()
+            .find(|plan| (plan.direction(), plan.script(), plan.language()) == (direction, script, language))
         {
             return Arc::clone(plan);
         }

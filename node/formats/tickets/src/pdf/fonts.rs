@@ -63,7 +63,7 @@ impl Fonts {
         for path in files {
             let error = |reason: String| FontError { path: path.clone(), reason };
             let listed = faces::list_file(path).map_err(error)?;
-            if listed.iter().all(|it| it.face().is_none()) {
+            if listed.iter().all(|listed| listed.face().is_none()) {
                 return Err(error("it is not a valid font, or has no outlines".into()));
             }
         }
@@ -86,7 +86,7 @@ impl Fonts {
     /// Looks for added, changed and removed files, unless that was done within `age_max`.
     pub(super) fn refresh(&self, age_max: Duration) {
         let mut library = lock(&self.0);
-        if library.listed_at.is_none_or(|it| it.elapsed() >= age_max) {
+        if library.listed_at.is_none_or(|at| at.elapsed() >= age_max) {
             library.list();
             library.listed_at = Some(Instant::now());
         }
@@ -103,7 +103,6 @@ impl Fonts {
         self.find(&[character], purpose).is_some()
     }
 
-    /// Returns the best font that has all the characters.
     pub(super) fn find(&self, characters: &[char], purpose: Purpose) -> Option<Arc<Font>> {
         let mut library = lock(&self.0);
         let Library { faces, configured_faces, rankings, loaded, .. } = &mut *library;
@@ -111,19 +110,19 @@ impl Fonts {
         ranking
             .iter()
             .map(|at| &faces[*at as usize])
-            .filter(|face| characters.iter().all(|it| face.has(*it)))
+            .filter(|face| characters.iter().all(|c| face.has(*c)))
             .filter_map(|face| loaded.font(face, purpose.bold))
-            .find(|font| characters.iter().all(|it| font.can_draw(*it)))
+            .find(|font| characters.iter().all(|c| font.can_draw(*c)))
     }
 }
 
 impl Library {
     fn list(&mut self) {
-        let configured = self.configured.iter().filter_map(|it| faces::list_file(it).ok());
+        let configured = self.configured.iter().filter_map(|path| faces::list_file(path).ok());
         let mut listed = Vec::from_iter(configured.flatten());
         let configured = listed.len();
-        listed.extend(self.directories.iter().flat_map(|it| faces::list_directory(it)));
-        let files = Vec::from_iter(listed.iter().map(|it| it.file.clone()));
+        listed.extend(self.directories.iter().flat_map(|path| faces::list_directory(path)));
+        let files = Vec::from_iter(listed.iter().map(|face| face.file.clone()));
         if files == self.files {
             return;
         }
@@ -131,9 +130,9 @@ impl Library {
         self.configured_faces = self.faces.len();
         // The hidden families of macOS include one with a placeholder for every character.
         let installed = listed[configured..].iter().filter_map(Listed::face);
-        self.faces.extend(installed.filter(|it| !it.forbids_embedding && !it.family.starts_with('.')));
+        self.faces.extend(installed.filter(|face| !face.forbids_embedding && !face.family.starts_with('.')));
         self.rankings.clear();
-        self.loaded.0.retain(|it| files.contains(&it.file));
+        self.loaded.0.retain(|entry| files.contains(&entry.file));
         self.files = files;
     }
 }
@@ -141,13 +140,13 @@ impl Library {
 impl Loaded {
     fn font(&mut self, face: &Face, bold: bool) -> Option<Arc<Font>> {
         // Comparing paths as strings is faster than by their components.
-        let cached = self.0.iter().position(|it| it.file.path.as_os_str() == face.file.path.as_os_str());
+        let cached = self.0.iter().position(|entry| entry.file.path.as_os_str() == face.file.path.as_os_str());
         let mut loaded = match cached {
             Some(at) => self.0.remove(at)?,
             None => {
                 let mut bytes = face.file.bytes;
-                self.0.retain(|it| {
-                    bytes += it.file.bytes;
+                self.0.retain(|entry| {
+                    bytes += entry.file.bytes;
                     bytes <= FILE_BYTES_MAX as u64
                 });
                 let mut content = onsale_units::file::read(&face.file.path, face.file.bytes as usize).ok()?;

@@ -77,7 +77,6 @@ struct Run {
     level: Level,
 }
 
-/// Returns the name by which pages refer to a glyph's font.
 pub(crate) fn resource_name(font: Option<usize>) -> String {
     font.map_or_else(|| "H".to_owned(), |index| format!("F{index}"))
 }
@@ -104,9 +103,9 @@ impl Glyphs {
         let forms = self.forms.unwrap_or_else(|| Forms::of_text(""));
         self.ascii_fonts = [false, true].map(|bold| {
             let purpose = Purpose { script: Script::Latin, forms, bold };
-            let mut fonts = PRINTABLE_ASCII.map(|it| self.find(&[it], purpose));
+            let mut fonts = PRINTABLE_ASCII.map(|c| self.find(&[c], purpose));
             let first = fonts.next()??;
-            fonts.all(|it| it == Some(first)).then_some(first)
+            fonts.all(|font| font == Some(first)).then_some(first)
         });
     }
 
@@ -132,7 +131,7 @@ impl Glyphs {
                 None => self.substitute(run.level, part, boundaries, &mut glyphs),
             }
         }
-        let level = bidi.map_or(Level::ltr(), |it| it.paragraph_level);
+        let level = bidi.map_or(Level::ltr(), |bidi| bidi.paragraph_level);
         let paragraph = Arc::new(Paragraph { glyphs, level });
         let cache = &mut self.paragraphs[usize::from(bold)];
         if cache.len() < CACHED_PARAGRAPHS_MAX {
@@ -150,7 +149,7 @@ impl Glyphs {
         boundaries: &mut [Boundary],
     ) -> Vec<(Run, Range<usize>)> {
         let font = self.ascii_fonts[usize::from(bold)];
-        if font.is_some() && !text.is_empty() && text.chars().all(|it| PRINTABLE_ASCII.contains(&it)) {
+        if font.is_some() && !text.is_empty() && text.chars().all(|c| PRINTABLE_ASCII.contains(&c)) {
             boundaries[..text.len()].fill(Boundary::Cluster);
             let run = Run { font, script: Script::Latin, level: Level::ltr() };
             return vec![(run, 0..text.len())];
@@ -160,7 +159,7 @@ impl Glyphs {
         let mut runs: Vec<(Run, Range<usize>)> = Vec::new();
         for (at, grapheme) in text.grapheme_indices(true) {
             // These Thai and Lao vowels are written before their consonant, and stay with it.
-            if !text[..at].ends_with(|it: char| matches!(it, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}')) {
+            if !text[..at].ends_with(|c: char| matches!(c, '\u{e40}'..='\u{e44}' | '\u{ec0}'..='\u{ec4}')) {
                 boundaries[at] = Boundary::Cluster;
             }
             script = grapheme.chars().find_map(own_script).unwrap_or(script);
@@ -170,7 +169,7 @@ impl Glyphs {
             let run = Run {
                 font: self.select(grapheme, Purpose { script, forms, bold }),
                 script,
-                level: bidi.map_or(Level::ltr(), |it| it.levels[at]),
+                level: bidi.map_or(Level::ltr(), |bidi| bidi.levels[at]),
             };
             match runs.last_mut() {
                 Some((last, range)) if *last == run && range.end == at => range.end += grapheme.len(),
@@ -182,16 +181,16 @@ impl Glyphs {
 
     /// Returns the font for a letter with its marks, or else for the letter alone.
     fn select(&mut self, grapheme: &str, purpose: Purpose) -> Option<usize> {
-        let mut characters = grapheme.chars().filter(|it| !is_invisible(*it)).take(PARTS_MAX);
+        let mut characters = grapheme.chars().filter(|c| !is_invisible(*c)).take(PARTS_MAX);
         if characters.clone().nth(1).is_some() {
             let all = Vec::from_iter(characters.clone());
             if let Some(font) = self.find(&all, purpose) {
                 return Some(font);
             }
-            self.missing.extend(all.into_iter().filter(|it| fallback::loses(*it) && !self.fonts.has(*it)));
+            self.missing.extend(all.into_iter().filter(|c| fallback::loses(*c) && !self.fonts.has(*c)));
         }
         // The shaper derives narrow and wide spaces from the ordinary one.
-        let first = characters.next().map(|it| if it.is_whitespace() { ' ' } else { it })?;
+        let first = characters.next().map(|c| if c.is_whitespace() { ' ' } else { c })?;
         // Digits and punctuation look the same throughout the document.
         let script = if first.is_ascii() { Script::Latin } else { purpose.script };
         let purpose = Purpose { script, ..purpose };
@@ -208,7 +207,7 @@ impl Glyphs {
 
     fn find(&mut self, characters: &[char], purpose: Purpose) -> Option<usize> {
         let font = self.fonts.find(characters, purpose)?;
-        let known = self.subsets.iter().position(|it| Arc::ptr_eq(&it.font, &font));
+        let known = self.subsets.iter().position(|subset| Arc::ptr_eq(&subset.font, &font));
         Some(known.unwrap_or_else(|| {
             self.subsets.push(Subset::new(font));
             self.subsets.len() - 1
@@ -243,14 +242,15 @@ impl Glyphs {
         let scale = subset.font.scale;
         let scaled = |units: i32| i32::from((units as f32 * scale).round() as i16);
         let shaped = Vec::from_iter(buffer.glyph_infos().iter().zip(buffer.glyph_positions()));
-        let mut clusters =
-            Vec::from_iter(shaped.chunk_by(|a, b| a.0.cluster == b.0.cluster).map(|it| (it[0].0.cluster as usize, it)));
+        let cluster_groups = shaped.chunk_by(|(a, _), (b, _)| a.cluster == b.cluster);
+        // Each cluster is the offset of its first character, and its glyphs.
+        let mut clusters = Vec::from_iter(cluster_groups.map(|group| (group[0].0.cluster as usize, group)));
         clusters.sort_by_key(|(start, _)| *start);
         let mut parts = Vec::new();
         for (index, (start, cluster)) in clusters.iter().enumerate() {
-            let characters = &text[*start..clusters.get(index + 1).map_or(text.len(), |next| next.0)];
+            let characters = &text[*start..clusters.get(index + 1).map_or(text.len(), |(next, _)| *next)];
             let mut advance = 0;
-            for (glyph, position) in cluster.iter().filter(|it| it.0.glyph_id != 0).take(PARTS_MAX) {
+            for (glyph, position) in cluster.iter().filter(|(glyph, _)| glyph.glyph_id != 0).take(PARTS_MAX) {
                 parts.push((glyph.glyph_id, (advance + scaled(position.x_offset), scaled(position.y_offset))));
                 advance += scaled(position.x_advance);
             }
@@ -293,7 +293,6 @@ impl Glyphs {
         }));
     }
 
-    /// Writes the fonts that were used, and returns them with their resource names.
     pub(crate) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Vec<(String, Ref)> {
         let mut fonts = Vec::new();
         if self.uses_helvetica {
@@ -326,6 +325,12 @@ fn own_script(character: char) -> Option<Script> {
 pub(crate) fn is_invisible(character: char) -> bool {
     matches!(
         character,
-        '\u{34f}' | '\u{61c}' | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{2060}'..='\u{206f}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e01ef}'
+        '\u{34f}'
+            | '\u{61c}'
+            | '\u{180b}'..='\u{180f}'
+            | '\u{200b}'..='\u{200f}'
+            | '\u{2060}'..='\u{206f}'
+            | '\u{fe00}'..='\u{fe0f}'
+            | '\u{e0000}'..='\u{e01ef}'
     )
 }

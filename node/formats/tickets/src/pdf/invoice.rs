@@ -1,7 +1,7 @@
 //! The layout of an invoice: the parties and facts on the first page, and a table that continues on further pages.
 
 use super::glyphs::Glyphs;
-use super::page::{HEIGHT, INK, MUTED, Page, Sheet, Style, WIDTH, bold, regular};
+use super::page::{CENTRE, END, HEIGHT, INK, MUTED, Page, START, Sheet, Style, WIDTH, bold, regular};
 
 const LEFT: f32 = 56.0;
 const RIGHT: f32 = WIDTH - LEFT;
@@ -12,7 +12,7 @@ const ROWS_PER_PAGE: usize = 28;
 /// The heights of the first page's heading and of the notes, in rows.
 const HEADING_ROWS: usize = 11;
 const NOTE_ROWS: usize = 7;
-const EDGES: [f32; 6] = [LEFT, 265.0, 315.0, 397.0, 455.0, RIGHT];
+const COLUMN_EDGES: [f32; 6] = [LEFT, 265.0, 315.0, 397.0, 455.0, RIGHT];
 
 #[derive(Clone, Default)]
 pub struct Invoice {
@@ -56,12 +56,10 @@ pub fn draw(invoice: &Invoice, index: usize, glyphs: &mut Glyphs) -> Option<Shee
         cells(&mut page, line, regular(9.5, INK), top);
     }
     for (at, (label, amount)) in invoice.totals.iter().enumerate() {
-        let Some(top) = top_of(totals_row + at) else {
-            continue;
-        };
+        let Some(top) = top_of(totals_row + at) else { continue };
         let style = if at + 1 == invoice.totals.len() { bold(12.0, INK) } else { regular(9.5, INK) };
-        page.text(label, style.aligned(0.0, 1.0), MIDDLE..420.0, top, ROW);
-        page.text(amount, style.aligned(1.0, 1.0), 420.0..RIGHT, top, ROW);
+        page.text(label, style.aligned(START, END), MIDDLE..420.0, top, ROW);
+        page.text(amount, style.aligned(END, END), 420.0..RIGHT, top, ROW);
     }
     if let Some(top) = top_of(notes_row) {
         page.text(&invoice.notes.join("\n\n"), regular(9.5, INK), LEFT..RIGHT, top + ROW, NOTE_ROWS as f32 * ROW);
@@ -88,9 +86,8 @@ fn heading(page: &mut Page<'_>, invoice: &Invoice) {
 
 fn cells(page: &mut Page<'_>, texts: &[String; 5], style: Style, top: f32) {
     for (at, text) in texts.iter().enumerate() {
-        let (across, gap) = if at == 0 { (0.0, 0.0) } else { (1.0, 4.0) };
-        let style = style.aligned(across, 0.5);
-        page.text(text, style, EDGES[at] + gap..EDGES[at + 1], top, ROW);
+        let (across, gap) = if at == 0 { (START, 0.0) } else { (END, 4.0) };
+        page.text(text, style.aligned(across, CENTRE), COLUMN_EDGES[at] + gap..COLUMN_EDGES[at + 1], top, ROW);
     }
     let y = HEIGHT - top - ROW;
     page.content.set_stroke_gray(0.8).set_line_width(0.4).move_to(LEFT, y).line_to(RIGHT, y).stroke();

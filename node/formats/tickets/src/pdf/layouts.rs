@@ -1,4 +1,5 @@
-//! Keeps the operations that draw an event's shared texts. The texts are fixed at the start, so no name can enter.
+//! Caches the PDF operations that draw the texts which all tickets of an event share. The set of texts is fixed at the
+//! start, so no buyer's name can enter the cache.
 
 use std::sync::OnceLock;
 
@@ -15,17 +16,25 @@ pub struct Layout {
 }
 
 #[derive(Default)]
-pub struct Layouts(Vec<(String, bool, [OnceLock<Layout>; PLACES_MAX])>);
+pub struct Layouts(Vec<SharedText>);
+
+struct SharedText {
+    text: String,
+    bold: bool,
+    slots: [OnceLock<Layout>; PLACES_MAX],
+}
 
 impl Layouts {
     /// The texts must already be shaped, so that their glyphs have the same codes in every document.
     pub fn new(texts: &[(String, bool)]) -> Layouts {
-        Layouts(Vec::from_iter(texts.iter().map(|(text, bold)| (text.clone(), *bold, Default::default()))))
+        let shared =
+            |(text, bold): &(String, bool)| SharedText { text: text.clone(), bold: *bold, slots: Default::default() };
+        Layouts(texts.iter().map(shared).collect())
     }
 
     /// Returns the slot with a shared text's layout, or else an empty one if any is left.
     pub fn slot(&self, text: &str, bold: bool, place: &Place) -> Option<&OnceLock<Layout>> {
-        let (.., slots) = self.0.iter().find(|it| it.0 == text && it.1 == bold)?;
-        slots.iter().find(|slot| slot.get().is_none_or(|it| it.place == *place))
+        let shared = self.0.iter().find(|shared| shared.text == text && shared.bold == bold)?;
+        shared.slots.iter().find(|slot| slot.get().is_none_or(|layout| layout.place == *place))
     }
 }

@@ -6,7 +6,7 @@ use zune_png::PngDecoder;
 use zune_png::zune_core::bytestream::ZCursor;
 use zune_png::zune_core::options::DecoderOptions;
 
-use crate::draw::{PNG_SIGNATURE, encode_png, zlib};
+use crate::draw::{PNG_SIGNATURE, RGB_8_BIT, png_file, zlib};
 use crate::picture::{Orientation, Picture, PictureError};
 
 const FILE_BYTES_MAX: usize = 256 << 10;
@@ -57,7 +57,8 @@ impl Logo {
         };
         let (pixels, size) = pixels.zip(size).ok_or(PictureError::Damaged)?;
         let orientation = Orientation::of(file);
-        let upright = |limit| Pixels::reduce(&pixels, size, orientation.size(limit)).map(|it| it.turn(orientation));
+        let upright =
+            |limit| Pixels::reduce(&pixels, size, orientation.size(limit)).map(|small| small.turn(orientation));
         let printed = upright(PRINTED_MAX).ok_or(PictureError::Damaged)?;
         let emailed = (orientation != Orientation::UPRIGHT).then_some(EMAILED_MAX).and_then(upright);
         Ok(Logo {
@@ -122,27 +123,16 @@ impl Pixels {
 
     fn into_png(self) -> (Vec<u8>, u32, u32) {
         let (width, height) = (self.width as u32, self.height as u32);
-        // Each row starts with its filter type, 0 for none. The colour type 2 is RGB.
+        // Each row starts with its filter type, 0 for none.
         let rows = Vec::from_iter(self.rgb.chunks(3 * self.width).flat_map(|row| [&[0], row].concat()));
-        (encode_png((width, height), [8, 2], &rows), width, height)
+        (png_file(width, height, RGB_8_BIT, zlib(&rows)), width, height)
     }
 }
 
-/// Keeps only the chunks of a PNG that define its pixels. The decoder would inflate texts and colour profiles of any size.
+/// Keeps only the chunks of a PNG that define its pixels. The decoder would inflate texts and profiles of any size.
 fn without_metadata(file: &[u8]) -> Option<Vec<u8>> {
-    let mut rest = file.strip_prefix(PNG_SIGNATURE)?;
-    let mut output = PNG_SIGNATURE.to_vec();
-    loop {
-        let length = u32::from_be_bytes(*rest.first_chunk::<4>()?) as usize;
-        // Besides its data, a chunk has a length, a type and a CRC of four bytes each.
-        let (chunk, after) = rest.split_at_checked(length.checked_add(12)?)?;
-        match &chunk[4..8] {
-            b"IEND" => return Some([output.as_slice(), chunk].concat()),
-            b"IHDR" | b"PLTE" | b"tRNS" | b"IDAT" => output.extend(chunk),
-            _ => {}
-        }
-        rest = after;
-    }
+    const KEPT: [&[u8]; 5] = [b"IHDR", b"PLTE", b"tRNS", b"IDAT", b"IEND"];
+    crate::picture_metadata::png(file, &KEPT, None).filter(|_| file.starts_with(PNG_SIGNATURE))
 }
 
 #[cfg(test)]
@@ -166,7 +156,7 @@ mod tests {
         let expected = zlib(b"aaabbbcccdddeeefff");
         for (orientation, rows) in (1_u8..).zip(stored) {
             let height = rows.split(' ').count() as u32;
-            let png = encode_png((6 / height, height), [8, 0], format!(" {rows}").replace(' ', "\0").as_bytes());
+            let png = png_file(6 / height, height, [8, 0], zlib(format!(" {rows}").replace(' ', "\0").as_bytes()));
             let chunk = b"\0\0\0\x1aeXIfMM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
             let file = [&png[..33], chunk, &[orientation], &[0; 10], &png[33..]].concat();
             assert_eq!(Picture::identify(&file).unwrap().width, 3);

@@ -34,17 +34,22 @@ type Colour = [f32; 3];
 pub(crate) const INK: Colour = [0.08, 0.09, 0.13];
 pub(crate) const MUTED: Colour = [0.35, 0.37, 0.42];
 
+// Alignments, as the share of a box's free space that is left of or above the text.
+pub(crate) const START: f32 = 0.0;
+pub(crate) const CENTRE: f32 = 0.5;
+pub(crate) const END: f32 = 1.0;
+
 #[derive(Clone, Copy)]
 pub struct Style {
     size: f32,
     bold: bool,
     colour: Colour,
-    /// Horizontal and vertical alignment: 0 is left or top, 0.5 is centred, and 1 is right or bottom.
+    /// Horizontal and vertical alignment.
     align: (f32, f32),
 }
 
 pub(crate) fn regular(size: f32, colour: Colour) -> Style {
-    Style { size, bold: false, colour, align: (0.0, 0.0) }
+    Style { size, bold: false, colour, align: (START, START) }
 }
 
 pub fn bold(size: f32, colour: Colour) -> Style {
@@ -70,7 +75,7 @@ pub struct Page<'a> {
 pub struct Sheet {
     pub content: Vec<u8>,
     /// Further content that the next page probably repeats, and then shares. It has nothing about the buyer.
-    pub ending: Vec<u8>,
+    pub footer: Vec<u8>,
     /// The QR codes, which the content refers to by `code_name`.
     pub codes: Vec<Bitmap>,
 }
@@ -81,16 +86,14 @@ pub(crate) fn code_name(index: usize) -> String {
 
 /// Returns the texts of `draw` that do not depend on the buyer, each with whether it is bold.
 pub(crate) fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
-    let Some(ticket) = document.tickets.first() else {
-        return Vec::new();
-    };
-    let bold = [document.organiser, &ticket.title, &ticket.when].map(|it| (it.to_owned(), true));
-    let labels = ticket.details.iter().filter(|it| !it.1.is_empty()).map(|it| &it.0);
+    let Some(ticket) = document.tickets.first() else { return Vec::new() };
+    let bold = [document.organiser, &ticket.title, &ticket.when].map(|text| (text.to_owned(), true));
+    let labels = ticket.details.iter().filter(|(_, value)| !value.is_empty()).map(|(label, _)| label);
     let notes = small_print(document);
     let regular = labels
         .chain([&ticket.venue, &ticket.address, &notes])
-        .chain(document.tickets.iter().take(SHARED_CAPTIONS_MAX).map(|it| &it.caption));
-    regular.map(|it| (it.clone(), false)).chain(bold).collect()
+        .chain(document.tickets.iter().take(SHARED_CAPTIONS_MAX).map(|ticket| &ticket.caption));
+    regular.map(|text| (text.clone(), false)).chain(bold).collect()
 }
 
 fn small_print(document: &Document<'_>) -> String {
@@ -98,7 +101,6 @@ fn small_print(document: &Document<'_>) -> String {
     Vec::from_iter(notes.filter(|note| !note.is_empty())).join("\n\n")
 }
 
-/// Draws a ticket's page.
 pub fn draw(
     document: &Document<'_>,
     ticket: &Ticket,
@@ -112,14 +114,14 @@ pub fn draw(
     let details_end = page.details(ticket, perforation + PADDING);
     let bottom = details_end.max(page.code(ticket, perforation + 12.0)) + 18.0;
     page.flush();
-    let own = page.written.len();
+    let footer_start = page.written.len();
     page.outline(perforation, bottom, brand.fill.fractions());
     let top = bottom + PADDING;
     let (style, height) = (regular(9.5, MUTED), HEIGHT - MARGIN - top);
     page.text(&small_print(document), style, LEFT..RIGHT, top, height);
     let mut sheet = page.finish();
     if document.tickets.len() > 1 {
-        sheet.ending = sheet.content.split_off(own);
+        sheet.footer = sheet.content.split_off(footer_start);
     }
     sheet
 }
@@ -143,7 +145,7 @@ impl<'a> Page<'a> {
 
     pub fn finish(mut self) -> Sheet {
         self.flush();
-        Sheet { content: self.written, ending: Vec::new(), codes: self.codes }
+        Sheet { content: self.written, footer: Vec::new(), codes: self.codes }
     }
 
     /// Returns the width of a column that holds each row's label on one line, with a gap after it.
@@ -169,9 +171,9 @@ impl<'a> Page<'a> {
             left += width + 14.0;
         }
         let split = WIDTH - MARGIN - 130.0;
-        let style = bold(14.0, INK).aligned(0.0, 0.5);
+        let style = bold(14.0, INK).aligned(START, CENTRE);
         self.text(organiser, style, left..split - 12.0, MARGIN, HEADER_HEIGHT);
-        let style = regular(10.0, MUTED).aligned(1.0, 0.5);
+        let style = regular(10.0, MUTED).aligned(END, CENTRE);
         self.text(caption, style, split..WIDTH - MARGIN, MARGIN, HEADER_HEIGHT);
     }
 
@@ -220,10 +222,9 @@ impl<'a> Page<'a> {
         }
     }
 
-    /// Draws the ticket's code, and its number below.
     fn code(&mut self, ticket: &Ticket, top: f32) -> f32 {
         self.qr_code(&ticket.code, CODE_LEFT, top, CODE_SIDE);
-        let style = bold(13.0, INK).aligned(0.5, 0.0);
+        let style = bold(13.0, INK).aligned(CENTRE, START);
         let column = CODE_LEFT..CODE_LEFT + CODE_SIDE;
         self.text(&ticket.number, style, column, top + CODE_SIDE, 18.0)
     }
@@ -258,7 +259,7 @@ impl<'a> Page<'a> {
         let slot = layouts.slot(text, style.bold, &place);
         self.flush();
         // Another thread may just have filled an empty slot for another place.
-        if let Some(layout) = slot.and_then(|it| it.get()).filter(|it| it.place == place) {
+        if let Some(layout) = slot.and_then(|slot| slot.get()).filter(|layout| layout.place == place) {
             self.written.extend(&layout.operations);
             return layout.bottom;
         }
@@ -273,10 +274,10 @@ impl<'a> Page<'a> {
         self.content.set_fill_rgb(red, green, blue).begin_text();
         for (line, height) in lines.iter().zip(heights) {
             // Several lines that are read from the right start there. A single one stays beside its label.
-            let starts_right = line.level.is_rtl() && lines.len() > 1 && across == 0.0;
-            let across = if starts_right { 1.0 } else { across };
+            let starts_right = line.level.is_rtl() && lines.len() > 1 && across == START;
+            let across = if starts_right { END } else { across };
             let x = left + across * (right - left - size * text::width(&line.glyphs));
-            let [x, y] = [x, HEIGHT - top - size].map(|it| (it * 10.0).round() / 10.0);
+            let [x, y] = [x, HEIGHT - top - size].map(|value| (value * 10.0).round() / 10.0);
             self.content.set_text_matrix([1.0, 0.0, 0.0, 1.0, x, y]);
             for run in line.glyphs.chunk_by(|a, b| a.font == b.font) {
                 self.show(run, Style { size, ..style });

@@ -28,7 +28,7 @@ impl Prepared {
     /// Returns the start of a document that has these texts, each with whether it is bold.
     pub fn glyphs(&self, fonts: &Fonts, language: &str, texts: Vec<(String, bool)>) -> Arc<Glyphs> {
         let key = Key { fonts: fonts.version(), language: language.to_owned(), texts };
-        if let Some((_, glyphs)) = lock(&self.0).iter().find(|it| it.0 == key) {
+        if let Some((_, glyphs)) = lock(&self.0).iter().find(|(other, _)| *other == key) {
             return Arc::clone(glyphs);
         }
         let mut glyphs = Glyphs::new(fonts, language);
@@ -40,7 +40,7 @@ impl Prepared {
         }
         glyphs.layouts = Arc::new(Layouts::new(&key.texts));
         let (glyphs, mut entries) = (Arc::new(glyphs), lock(&self.0));
-        entries.retain(|it| it.0.fonts == key.fonts);
+        entries.retain(|(other, _)| other.fonts == key.fonts);
         entries.push_front((key, Arc::clone(&glyphs)));
         entries.truncate(ENTRIES_MAX);
         glyphs

@@ -50,7 +50,7 @@ impl Forms {
 
     /// Guesses the forms from the other scripts in a text.
     pub(crate) fn of_text(text: &str) -> Forms {
-        let found = text.chars().filter(|it| !it.is_ascii()).find_map(|it| match Script::from(it) {
+        let found = text.chars().filter(|c| !c.is_ascii()).find_map(|c| match Script::from(c) {
             Script::Hiragana | Script::Katakana => Some(Forms::Japanese),
             Script::Hangul => Some(Forms::Korean),
             _ => None,
@@ -87,8 +87,10 @@ pub fn rank(faces: &[Arc<Face>], configured: usize, purpose: Purpose) -> Vec<u32
     order.sort_by_cached_key(|at| {
         let face = &faces[*at as usize];
         let family = face.family.as_str();
-        let first_of_family = faces[..configured].iter().find(|it| configured > *at as usize && it.family == family);
-        let setting = first_of_family.and_then(|first| faces.iter().position(|it| it.file == first.file));
+        let is_configured = (*at as usize) < configured;
+        let first_of_family = faces[..configured].iter().find(|other| is_configured && other.family == family);
+        let configured_position =
+            first_of_family.and_then(|first| faces.iter().position(|other| other.file == first.file));
         let has_forms = Forms::of_face(face) == Some(purpose.forms);
         let stem = family.strip_suffix(script.as_str()).filter(|_| purpose.script != Script::Latin);
         // The most important quality comes first.
@@ -105,7 +107,7 @@ pub fn rank(faces: &[Arc<Face>], configured: usize, purpose: Purpose) -> Vec<u32
             has_forms,
         ];
         let (_, weight_error) = face.weight(purpose.bold);
-        (setting.unwrap_or(configured), Reverse((qualities, family_sizes[family])), family, weight_error)
+        (configured_position.unwrap_or(configured), Reverse((qualities, family_sizes[family])), family, weight_error)
     });
     order
 }

@@ -44,8 +44,8 @@ impl Subset {
     /// Returns the code of a cluster, and the width with which it was first added.
     pub fn add(&mut self, text: &str, parts: &[Part], width: i32) -> (u16, i32) {
         let (first, shapes) = (text.chars().next(), &mut self.shapes);
-        let start = self.by_character.partition_point(|it| it.0 < first);
-        for &(_, at) in self.by_character[start..].iter().take_while(|it| it.0 == first) {
+        let start = self.by_character.partition_point(|(other, _)| *other < first);
+        for &(_, at) in self.by_character[start..].iter().take_while(|(other, _)| *other == first) {
             if shapes[at].text == text && shapes[at].parts == parts {
                 return (at as u16 + 1, shapes[at].width);
             }
@@ -70,7 +70,7 @@ impl Subset {
     }
 
     pub(crate) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
-        let charstrings = Vec::from_iter(self.shapes.iter().map(|it| it.charstring.as_slice()));
+        let charstrings = Vec::from_iter(self.shapes.iter().map(|shape| shape.charstring.as_slice()));
         let mut checksum = Crc::new();
         checksum.update(&charstrings.concat());
         // Different subsets need different names, or merging two PDFs mixes up their letters.
@@ -95,7 +95,7 @@ impl Subset {
             .widths()
             .consecutive(1, self.shapes.iter().map(|shape| shape.width as f32));
         // Viewers use these metrics to select text. They are those of the layout's lines, whatever the font.
-        let [left, bottom, right, top] = cff::BOUNDS.map(|it| it as f32);
+        let [left, bottom, right, top] = cff::BOUNDS.map(|edge| edge as f32);
         pdf.font_descriptor(descriptor)
             .name(name)
             .flags(FontFlags::SYMBOLIC)
@@ -112,7 +112,6 @@ impl Subset {
         id
     }
 
-    /// Returns the CMap from codes to their characters in UTF-16.
     fn character_map(&self) -> Vec<u8> {
         let mut map = b"/CIDInit/ProcSet findresource begin 12 dict begin begincmap\n\
             /CIDSystemInfo<</Registry(Adobe)/Ordering(UCS)/Supplement 0>>def\n\

@@ -34,26 +34,24 @@ impl Line {
     /// Replaces as many clusters at the end as the ellipsis needs.
     fn shorten(&mut self, ellipsis: &[Glyph], width_max: f32) {
         while !self.glyphs.is_empty() && width(&self.glyphs) + width(ellipsis) > width_max {
-            let last = self.glyphs.iter().rposition(|it| it.boundary != Boundary::None);
+            let last = self.glyphs.iter().rposition(|glyph| glyph.boundary != Boundary::None);
             self.glyphs.truncate(last.unwrap_or(0));
         }
         let level = self.level;
-        self.glyphs.extend(ellipsis.iter().map(|it| Glyph { level, ..*it }));
+        self.glyphs.extend(ellipsis.iter().map(|glyph| Glyph { level, ..*glyph }));
     }
 
-    /// Reverses the parts that are written from right to left.
     fn reorder(&mut self) {
-        if self.glyphs.iter().any(|it| it.level.is_rtl()) {
-            let levels = Vec::from_iter(self.glyphs.iter().map(|it| it.level));
-            let order = ParagraphBidiInfo::reorder_visual(&levels);
-            self.glyphs = order.into_iter().map(|at| self.glyphs[at]).collect();
+        if self.glyphs.iter().any(|glyph| glyph.level.is_rtl()) {
+            let levels = Vec::from_iter(self.glyphs.iter().map(|glyph| glyph.level));
+            self.glyphs = ParagraphBidiInfo::reorder_visual(&levels).into_iter().map(|at| self.glyphs[at]).collect();
         }
     }
 }
 
 /// Returns the width at a font size of 1.
 pub fn width(glyphs: &[Glyph]) -> f32 {
-    glyphs.iter().map(|it| it.width as f32).sum::<f32>() / 1000.0
+    glyphs.iter().map(|glyph| glyph.width as f32).sum::<f32>() / 1000.0
 }
 
 /// Composes accents, and removes control characters and overrides of the direction.
@@ -65,7 +63,7 @@ pub(crate) fn clean(text: &str) -> String {
         _ => (!character.is_control()).then_some(character),
     });
     // Normalisation would replace the variants of Han characters with which some Japanese names are written.
-    if text.is_ascii() || text.contains(|it: char| matches!(it, '\u{f900}'..='\u{faff}')) {
+    if text.is_ascii() || text.contains(|c: char| matches!(c, '\u{f900}'..='\u{faff}')) {
         characters.collect()
     } else {
         characters.nfc().collect()
@@ -73,9 +71,12 @@ pub(crate) fn clean(text: &str) -> String {
 }
 
 pub fn fit(glyphs: &mut Glyphs, text: &str, full_size: f32, bold: bool, (width_max, height): (f32, f32)) -> Block {
-    let paragraphs = Vec::from_iter(clean(text).lines().map(|it| glyphs.shape(it, bold)));
-    let longest_word =
-        paragraphs.iter().flat_map(|it| words(&it.glyphs)).map(|word| width(trimmed(word))).fold(0.001, f32::max);
+    let paragraphs = Vec::from_iter(clean(text).lines().map(|line| glyphs.shape(line, bold)));
+    let longest_word = paragraphs
+        .iter()
+        .flat_map(|paragraph| words(&paragraph.glyphs))
+        .map(|word| width(trimmed(word)))
+        .fold(0.001, f32::max);
     let size_for_whole_words = (10.0 * width_max / longest_word - 0.01).floor() / 10.0;
     let mut size = full_size;
     if size_for_whole_words >= SIZE_MIN.max(full_size * SHARE_FOR_WHOLE_WORDS) {
@@ -85,7 +86,7 @@ pub fn fit(glyphs: &mut Glyphs, text: &str, full_size: f32, bold: bool, (width_m
         let mut lines: Vec<Line> = Vec::new();
         for paragraph in &paragraphs {
             let wrapped = wrap(&paragraph.glyphs, width_max / size).into_iter();
-            lines.extend(wrapped.map(|it| Line { glyphs: trimmed(it).to_vec(), level: paragraph.level }));
+            lines.extend(wrapped.map(|line| Line { glyphs: trimmed(line).to_vec(), level: paragraph.level }));
         }
         let mut used = 0.0;
         let overflow = lines.iter().position(|line| {
@@ -134,5 +135,5 @@ fn words(glyphs: &[Glyph]) -> impl Iterator<Item = &[Glyph]> {
 }
 
 fn trimmed(glyphs: &[Glyph]) -> &[Glyph] {
-    &glyphs[..glyphs.iter().rposition(|it| !it.is_space).map_or(0, |at| at + 1)]
+    &glyphs[..glyphs.iter().rposition(|glyph| !glyph.is_space).map_or(0, |at| at + 1)]
 }

@@ -11,6 +11,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use super::{PassContent, Style, icon, json_object};
+use crate::draw::PNG_SIGNATURE;
 
 /// The object identifier of CMS signed data, with its tag and length.
 const SIGNED_DATA: [u8; 11] = [6, 9, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 7, 2];
@@ -27,9 +28,7 @@ pub fn is_team_id(text: &str) -> bool {
 
 /// Returns whether the bytes start like a DER-encoded CMS signature. It does not verify the signature.
 pub fn is_signature(bytes: &[u8]) -> bool {
-    let [0x30, length, rest @ ..] = bytes else {
-        return false;
-    };
+    let [0x30, length, rest @ ..] = bytes else { return false };
     // 0x30 starts a sequence. A length byte above 0x80 says how many more length bytes to skip.
     let content = rest.get(usize::from(length.saturating_sub(0x80))..);
     content.is_some_and(|content| content.starts_with(&SIGNED_DATA))
@@ -48,7 +47,7 @@ impl Pass {
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
         let json = pass.to_string();
-        let mut manifest: Value = images.0.iter().map(|it| (&*it.name, &*it.hash)).collect();
+        let mut manifest: Value = images.0.iter().map(|image| (&*image.name, &*image.hash)).collect();
         manifest["pass.json"] = hex::encode(Sha1::digest(&json)).into();
         Pass { json, manifest: manifest.to_string(), images: images.clone() }
     }
@@ -61,7 +60,7 @@ impl Pass {
     /// Returns the `.pkpass` archive. Phones reject it without a signature.
     pub fn pack(&self, signature: Option<&[u8]>) -> io::Result<Vec<u8>> {
         let texts = [("pass.json", self.json.as_bytes()), ("manifest.json", self.manifest())];
-        let images = self.images.0.iter().map(|it| (&*it.name, &it.bytes[..]));
+        let images = self.images.0.iter().map(|image| (&*image.name, &image.bytes[..]));
         let signature = signature.map(|signature| ("signature", signature));
         // Images are most of a pass, and are compressed already.
         let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
@@ -104,6 +103,11 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
         json_object([("seatSection", &seat.section), ("seatRow", &seat.row), ("seatNumber", &seat.number)], text)
     });
     let color = |Rgb([red, green, blue]): Rgb| format!("rgb({red}, {green}, {blue})");
+    let auxiliary: [(&str, &str, &str); 3] = [
+        ("venue", "venue", &content.venue),
+        ("type", "type", &content.ticket_type),
+        ("holder", "name", &content.holder),
+    ];
     let description = style.language.fill("common.wallet.description", &[("event", &content.event)]);
     let mut pass = json!({
         "formatVersion": 1,
@@ -124,7 +128,7 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
         "eventTicket": {
             "primaryFields": fields(style, &[("event", "event", &content.event)]),
             "secondaryFields": secondary,
-            "auxiliaryFields": fields(style, &[("venue", "venue", &content.venue), ("type", "type", &content.ticket_type), ("holder", "name", &content.holder)]),
+            "auxiliaryFields": fields(style, &auxiliary),
             "backFields": back,
         },
         "semantics": json_object([("eventName", &content.event), ("venueName", &content.venue)], text),
@@ -148,7 +152,6 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
     pass
 }
 
-/// Converts `(key, label, value)` rows to pass fields, skipping empty values.
 fn fields(style: &Style, rows: &[(&str, &str, &str)]) -> Vec<Value> {
     let shown = rows.iter().filter(|(_, _, value)| !value.is_empty());
     shown
@@ -175,7 +178,7 @@ impl Images {
 
     /// Takes PNG files by name. Wallet refuses a pass without `icon.png`.
     pub fn new(files: Vec<(String, Vec<u8>)>) -> Result<Images, String> {
-        if let Some((name, _)) = files.iter().find(|(_, it)| !it.starts_with(icon::PNG)) {
+        if let Some((name, _)) = files.iter().find(|(_, bytes)| !bytes.starts_with(PNG_SIGNATURE)) {
             return Err(format!("{name} is not a PNG file"));
         }
         if !files.iter().any(|(name, _)| name == "icon.png") {

@@ -46,8 +46,7 @@ pub struct Certificate {
 impl Identity {
     /// Takes a key in PKCS #8 or PKCS #1, and finds its chain among the certificates.
     pub fn new(key: &[u8], certificates: &[Certificate]) -> Result<Identity, IdentityError> {
-        let key = RsaKeyPair::from_pkcs8(key).or_else(|_| RsaKeyPair::from_der(key));
-        let key = key.map_err(|_| IdentityError::Key)?;
+        let key = RsaKeyPair::from_pkcs8(key).or_else(|_| RsaKeyPair::from_der(key)).map_err(|_| IdentityError::Key)?;
         let newest = |fits: &dyn Fn(&Certificate) -> bool| {
             let candidates = certificates.iter().filter(|cert| fits(cert));
             candidates.max_by_key(|cert| cert.expires).cloned()

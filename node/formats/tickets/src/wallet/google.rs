@@ -111,7 +111,7 @@ impl Account {
         let file: Value = serde_json::from_slice(file).map_err(|_| "is not JSON")?;
         let email = file["client_email"].as_str().ok_or("has no client_email")?;
         let pem = file["private_key"].as_str().ok_or("has no private_key")?;
-        let body: String = pem.lines().filter(|it| !it.starts_with("-----")).collect();
+        let body: String = pem.lines().filter(|line| !line.starts_with("-----")).collect();
         let key = STANDARD
             .decode(body)
             .ok()

@@ -1,6 +1,6 @@
 //! Draws the default icon for wallet passes: a white ticket on a dark square.
 
-pub(crate) use crate::draw::PNG_SIGNATURE as PNG;
+use crate::draw::{GREY_8_BIT, png_file, zlib};
 
 /// The icon's width and height in points.
 const SIDE: u32 = 29;
@@ -15,7 +15,7 @@ pub fn draw(scale: u32) -> Vec<u8> {
         let pixels = (0..side).map(|x| is_ticket(x / scale, y / scale));
         rows.extend(pixels.map(|is_white| if is_white { 0xff_u8 } else { 0x28 }));
     }
-    crate::draw::grey_png(side, 8, &rows)
+    png_file(side, side, GREY_8_BIT, zlib(&rows))
 }
 
 fn is_ticket(x: u32, y: u32) -> bool {

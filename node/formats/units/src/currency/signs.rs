@@ -106,8 +106,8 @@ pub fn matches_currency(code: &str, text: &str) -> bool {
 /// Returns whether a text is some currency's sign. Most signs in ASCII letters, such as `km`, mean other things too.
 pub fn is_sign(text: &str) -> bool {
     let text = text.trim_end_matches('.').to_lowercase();
-    let is_distinct =
-        !text.bytes().all(|it| it.is_ascii_alphabetic()) || ["kr", "fr", "sfr", "ft", "lei"].contains(&text.as_str());
+    let is_distinct = !text.bytes().all(|byte| byte.is_ascii_alphabetic())
+        || ["kr", "fr", "sfr", "ft", "lei"].contains(&text.as_str());
     let mut signs = SIGNS.iter().flat_map(|(_, signs)| signs.split(' '));
     is_distinct && signs.any(|sign| sign.trim_end_matches('.') == text)
 }

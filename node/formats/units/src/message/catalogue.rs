@@ -27,12 +27,10 @@ pub(super) static TEMPLATES: LazyLock<BTreeMap<String, Vec<Part>>> = LazyLock::n
     let file = fluent_syntax::parser::parse(include_str!("../messages.ftl"));
     let entries = file.expect("messages.ftl is valid Fluent").body.into_iter();
     let templates = entries.filter_map(|entry| {
-        let Entry::Message(message) = entry else {
-            return None;
-        };
+        let Entry::Message(message) = entry else { return None };
         let id = message.id.name.strip_prefix("console-detail-")?;
-        let comments = message.comment.map(|it| it.content).unwrap_or_default();
-        let parts: Vec<Part> = message.value?.elements.into_iter().map(|it| part(it, &comments)).collect();
+        let comments = message.comment.map(|comment| comment.content).unwrap_or_default();
+        let parts: Vec<Part> = message.value?.elements.into_iter().map(|element| part(element, &comments)).collect();
         Some((id.replace('-', "."), parts))
     });
     templates.collect()
@@ -50,9 +48,7 @@ fn part(element: PatternElement<&'static str>, comments: &[&str]) -> Part {
 
 fn style(name: &str, comments: &[&str]) -> Style {
     let subject = format!("${name} is ");
-    let Some(note) = comments.iter().find_map(|it| it.strip_prefix(&subject)) else {
-        return Style::Plain;
-    };
+    let Some(note) = comments.iter().find_map(|line| line.strip_prefix(&subject)) else { return Style::Plain };
     match note.split(' ').find_map(|word| word.parse().ok()) {
         Some(chars_max) => Style::Cut { chars_max },
         None => Style::Quoted,

@@ -34,7 +34,7 @@ pub fn ids_in(value: &impl Serialize) -> Result<Vec<MessageId>, Error> {
     Ok(finder.0.into_values().collect())
 }
 
-/// Formats for people get the text alone. Others get the IDs too.
+/// Human-readable formats such as JSON get the text alone. Others, including `Finder`, get the IDs too.
 impl Serialize for Message {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
@@ -136,7 +136,7 @@ impl Serializer for &mut Finder {
             return value.serialize(self);
         }
         let ids = Vec::<MessageId>::deserialize(&serde_json::to_value(value)?[1])?;
-        self.0.extend(ids.into_iter().map(|it| (it.text.clone(), it)));
+        self.0.extend(ids.into_iter().map(|id| (id.text.clone(), id)));
         Ok(())
     }
 }

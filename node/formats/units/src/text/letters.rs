@@ -42,7 +42,8 @@ fn forms(code: usize) -> Forms {
     let letter = char::from_u32(code as u32)?;
     // Latin, Greek, Cyrillic, Armenian, Hebrew, Arabic and kana.
     let is_listed = matches!(code, ..0x700 | 0x1e00..0x1f00 | 0x3041..) && letter.is_alphabetic();
-    (is_listed && !is_combining_mark(letter)).then(|| [false, true].map(|it| fold_in_context(&letter.to_string(), it)))
+    (is_listed && !is_combining_mark(letter))
+        .then(|| [false, true].map(|transliterates| fold_in_context(&letter.to_string(), transliterates)))
 }
 
 #[cfg(test)]

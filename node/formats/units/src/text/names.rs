@@ -65,8 +65,7 @@ impl Names {
     /// Returns every position of the name that `typed` means. It is empty if different names are equally close.
     pub fn all(&self, typed: &str) -> &[usize] {
         let forms = forms(typed, self.are_codes);
-        let closest = forms.iter().find_map(|form| self.entries.get(form));
-        let closest = closest.filter(|entry| entry.unique_name.is_some());
+        let closest = forms.iter().find_map(|form| self.entries.get(form)).filter(|entry| entry.unique_name.is_some());
         closest.map_or(&[], |entry| &entry.positions)
     }
 }
@@ -84,7 +83,7 @@ pub fn same(a: &str, b: &str) -> bool {
 /// Works like [`same`], but the order of words counts: the event `Ajax v PSV` is not `PSV v Ajax`.
 pub fn same_in_order(a: &str, b: &str) -> bool {
     let others = forms(b, false);
-    forms(a, false).iter().any(|form| form.0 < Closeness::WordOrder && others.contains(form))
+    forms(a, false).iter().any(|form @ (closeness, _)| *closeness < Closeness::WordOrder && others.contains(form))
 }
 
 /// Returns the forms under which a name is indexed, the closest first.
@@ -98,8 +97,7 @@ fn forms(name: &str, is_code: bool) -> Vec<(Closeness, String)> {
     }
     for variant in variants(name) {
         let variant = variant.replace('\'', "");
-        let words = variant.split(is_separator).filter(|word| !word.is_empty());
-        let mut words: Vec<&str> = words.collect();
+        let mut words: Vec<&str> = variant.split(is_separator).filter(|word| !word.is_empty()).collect();
         if words.is_empty() {
             continue;
         }

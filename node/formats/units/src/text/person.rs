@@ -101,8 +101,7 @@ impl<T: PartialEq> Terms<T> {
         let mut found = if self.0.is_empty() { 0 } else { u64::MAX };
         for word in &self.0 {
             let narrow = |left: u64, term: &T| if left == 0 { 0 } else { left & occurs(term) };
-            let readings = word.iter().map(|terms| terms.iter().fold(found, narrow));
-            found = readings.fold(0, |any, it| any | it);
+            found = word.iter().map(|terms| terms.iter().fold(found, narrow)).fold(0, |any, bits| any | bits);
         }
         found
     }
@@ -116,7 +115,7 @@ impl<T: PartialEq> Terms<T> {
 
 /// Returns each way to read a word as two different words, or as one after two particles.
 fn divisions(word: &str) -> Vec<Vec<String>> {
-    let cuts = Vec::from_iter(word.char_indices().skip(1).take(RESPACED_LETTERS_MAX).map(|it| it.0));
+    let cuts = Vec::from_iter(word.char_indices().skip(1).take(RESPACED_LETTERS_MAX).map(|(at, _)| at));
     let mut all = Vec::new();
     for (nth, &cut) in cuts.iter().enumerate() {
         let (head, tail) = word.split_at(cut);

@@ -13,13 +13,13 @@ use serde_json::{Map, Value, json};
 use super::changes::{self, Changes, Origin, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{
-    format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason, refund_number, safe_id,
-    string,
+    BEIJING_OFFSET_H, format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason,
+    refund_number, safe_id, string,
 };
 use super::wire::{Message, Request};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, awaiting,
-    charge, ended_unpaid, outside_refund, paid, unknown_status, unpaid,
+    charge, ended_unpaid, outside_refund, paid, unknown_status,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -60,7 +60,7 @@ impl Account for Alipay {
             "product_code": "FAST_INSTANT_TRADE_PAY",
             "time_expire": format_beijing_time(until_s, TIME_FORMAT),
         });
-        let method = if self.mobile_web && purchase.phone.is_some() {
+        let method = if self.mobile_web && purchase.mobile_ip.is_some() {
             content["product_code"] = "QUICK_WAP_WAY".into();
             content["quit_url"] = (self.context.return_url)(terms).into();
             "alipay.trade.wap.pay"
@@ -70,8 +70,7 @@ impl Account for Alipay {
         let addresses =
             [("notify_url", self.context.webhook_url.clone()), ("return_url", (self.context.return_url)(terms))];
         let fields = self.sign(method, &content, addresses.into())?;
-        let url = format!("{}?{}", self.api, query(fields));
-        Ok(NextAction::Address(url))
+        Ok(NextAction::Address(format!("{}?{}", self.api, query(fields))))
     }
 
     fn test(&self) -> Result<(), Failure> {
@@ -82,8 +81,7 @@ impl Account for Alipay {
         probe::run(self, webhook_url)
     }
 
-    /// Polls the status of a payment.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": number }))?;
         if trade["sub_code"] == NO_TRADE {
@@ -99,8 +97,7 @@ impl Account for Alipay {
                 let amount = parse_hundredths(string(&trade["total_amount"]))?;
                 Ok(paid(terms.id, vec![charge(id(&trade["trade_no"])?, amount, "CNY")]))
             }
-            status @ ("WAIT_BUYER_PAY" | "TRADE_CLOSED") => Ok(unpaid(terms.id, status != "TRADE_CLOSED")),
-            status => Err(unknown_status(status)),
+            status => unpaid_status(terms.id, status),
         }
     }
 
@@ -114,7 +111,7 @@ impl Account for Alipay {
             return Ok(ended_unpaid(terms.id));
         }
         // A trade that is paid or closed cannot be closed.
-        let status = self.ask(terms)?;
+        let status = self.poll(terms)?;
         if status.is_open {
             check_result(closed)?;
         }
@@ -138,8 +135,7 @@ impl Account for Alipay {
         created.map(|_| refund.status(RefundState::Pending))
     }
 
-    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let form: Vec<(String, String)> =
             serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
         signature::alipay::check(&self.alipay_key, &form)?;
@@ -157,12 +153,7 @@ impl Account for Alipay {
         // A fully refunded trade also has the status `TRADE_CLOSED`, so only a trade without a refund can be unpaid.
         let status = field("trade_status");
         if !is_refund && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
-            return match status {
-                "WAIT_BUYER_PAY" | "TRADE_CLOSED" => {
-                    Ok(WebhookEvent::Stands(unpaid(payment, status != "TRADE_CLOSED")))
-                }
-                _ => Err(unknown_status(status)),
-            };
+            return unpaid_status(payment, status).map(WebhookEvent::Status);
         }
         let mut charge = charge(safe_id(field("trade_no"))?, parse_hundredths(field("total_amount"))?, "CNY");
         // The webhook has only the sum of all refunds. One of our own, whose request ID has a refund number, is
@@ -185,10 +176,9 @@ impl Account for Alipay {
                 }
             }
         }
-        Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
+        Ok(WebhookEvent::Status(paid(payment, vec![charge])))
     }
 
-    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "success")
     }
@@ -198,8 +188,7 @@ impl Account for Alipay {
         let method = "alipay.data.dataservice.bill.downloadurl.query";
         let result = check_result(self.call(method, &content)?)?;
         let url = result["bill_download_url"].as_str().ok_or_else(|| missing("bill_download_url"))?;
-        let request = Request::get(url.to_owned()).for_file();
-        let response = self.context.transport.send(&request)?;
+        let response = self.context.transport.send(&Request::get(url.to_owned()).for_file())?;
         if !response.is_success() {
             return Err(response.failure(""));
         }
@@ -208,7 +197,7 @@ impl Account for Alipay {
 
     fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
         let fetch = |day| changes::entries(self.statement(day), &["BILLNOTEXIST", "NOBILLDATA"], read);
-        Changes::of_statement(from_s, self.context.transport.now_s(), 8, fetch, |entry| {
+        Changes::of_statement(from_s, self.context.transport.now_s(), BEIJING_OFFSET_H, fetch, |entry| {
             // A refund without a request number is identified by the number of its trade.
             let trade = entry.payment.and_then(|it| it.short()).unwrap_or_default();
             Ok(Origin::of_request(&entry.request, if entry.request.is_empty() { &trade } else { &entry.request }))
@@ -261,6 +250,14 @@ impl Alipay {
         let signature: String = serde_json::from_str(signature.get()).map_err(|_| VerifyError::Unreadable)?;
         signature::check_rsa(&self.alipay_key, raw.as_bytes(), &signature)?;
         Ok(result)
+    }
+}
+
+fn unpaid_status(payment: PaymentId, status: &str) -> Result<PaymentStatus, Failure> {
+    match status {
+        "WAIT_BUYER_PAY" => Ok(awaiting(payment)),
+        "TRADE_CLOSED" => Ok(ended_unpaid(payment)),
+        _ => Err(unknown_status(status)),
     }
 }
 

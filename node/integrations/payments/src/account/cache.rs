@@ -9,24 +9,29 @@ use crate::PaymentId;
 
 const ENTRIES_MAX: usize = 100_000;
 
-/// The entries, and their keys from the oldest to the newest.
 #[derive(Default)]
-pub struct Cache(Mutex<(BTreeMap<PaymentId, String>, VecDeque<PaymentId>)>);
+pub struct Cache(Mutex<Entries>);
+
+#[derive(Default)]
+struct Entries {
+    texts: BTreeMap<PaymentId, String>,
+    oldest_first: VecDeque<PaymentId>,
+}
 
 impl Cache {
     pub fn get(&self, payment: PaymentId) -> Option<String> {
-        lock(&self.0).0.get(&payment).cloned()
+        lock(&self.0).texts.get(&payment).cloned()
     }
 
     pub fn put(&self, payment: PaymentId, text: &str) {
-        let (entries, order) = &mut *lock(&self.0);
-        if entries.insert(payment, text.to_owned()).is_none() {
-            order.push_back(payment);
+        let Entries { texts, oldest_first } = &mut *lock(&self.0);
+        if texts.insert(payment, text.to_owned()).is_none() {
+            oldest_first.push_back(payment);
         }
-        if order.len() > ENTRIES_MAX
-            && let Some(oldest) = order.pop_front()
+        if oldest_first.len() > ENTRIES_MAX
+            && let Some(oldest) = oldest_first.pop_front()
         {
-            entries.remove(&oldest);
+            texts.remove(&oldest);
         }
     }
 }

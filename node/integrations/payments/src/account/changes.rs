@@ -33,15 +33,16 @@ pub struct Changes {
 /// Parses a statement, or says why that is impossible.
 pub type ReadStatement = fn(&[u8]) -> Result<Vec<Entry>, String>;
 
-/// Parses a downloaded statement. A refusal with one of the `none` codes means that the day has no transactions.
+/// Parses a downloaded statement. A refusal with one of the `empty_codes` means that the day has no transactions.
 pub(super) fn entries(
     file: Result<Vec<u8>, Failure>,
-    none: &[&str],
+    empty_codes: &[&str],
     read: ReadStatement,
 ) -> Result<Vec<Entry>, Failure> {
-    let is_none = |reason: &str| none.iter().any(|code| reason.to_uppercase().replace('_', "").contains(code));
+    let is_empty_day =
+        |reason: &str| empty_codes.iter().any(|code| reason.to_uppercase().replace('_', "").contains(code));
     match file {
-        Err(Failure::Refused(reason)) if is_none(&reason) => Ok(Vec::new()),
+        Err(Failure::Refused(reason)) if is_empty_day(&reason) => Ok(Vec::new()),
         file => read(&file?).map_err(|cause| Failure::Unknown(format!("the statement cannot be read: {cause}"))),
     }
 }
@@ -70,15 +71,16 @@ pub enum EntryKind {
 
 /// Who requested a refund.
 pub(super) enum Origin {
+    /// Onsale did, with this refund number.
     Own(PaymentId, u16),
-    /// It has this ID, which webhooks use too.
+    /// Somebody else did. Webhooks use the same ID.
     Outside(String),
     /// Onsale did, but for an unknown payment.
     Unassigned,
 }
 
 impl Changes {
-    /// Returns the period to request from a provider that lists any, and an empty result for it.
+    /// For Stripe and PayPal: returns the period to request, and an empty result for it.
     pub fn of_lists(from_s: u64, now_s: u64, lag_s: u64) -> (Range<u64>, Changes) {
         let (end_s, published_s) = (from_s + DAY_S, now_s.saturating_sub(lag_s));
         let until_s = end_s.min(published_s).max(from_s);

@@ -301,8 +301,7 @@ fn signer(file: &Path, pem: &str) -> Result<Signer, Message> {
 
 fn public_key(file: &Path, pem: String) -> Result<String, Message> {
     let reason = onsale_units::message!("accounts.public");
-    let pem = Some(pem).filter(|pem| is_rsa_key(pem));
-    pem.ok_or_else(|| reason.prefixed(file.display()))
+    if is_rsa_key(&pem) { Ok(pem) } else { Err(reason.prefixed(file.display())) }
 }
 
 #[cfg(test)]

@@ -88,8 +88,7 @@ impl Account for Paypal {
         self.has_seen_test_mode.load(Relaxed)
     }
 
-    /// Polls the status of a payment, and captures it if the buyer has approved it.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // The order cannot be looked up any more. Report it as open, because a pending capture may still complete,
         // which a webhook would announce.
         if self.is_untraceable(terms) {
@@ -107,8 +106,7 @@ impl Account for Paypal {
     }
 
     fn page_to_revisit(&self, payment: PaymentId) -> Option<String> {
-        let page = self.orders.pages.get(payment);
-        page.filter(|page| !page.is_empty())
+        self.orders.pages.get(payment).filter(|page| !page.is_empty())
     }
 
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
@@ -151,14 +149,8 @@ impl Account for Paypal {
         Ok(paid(terms.id, vec![capture]))
     }
 
-    /// Verifies and interprets a webhook.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         webhook::handle(self, webhook)
-    }
-
-    /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
-        (200, "")
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
@@ -221,9 +213,12 @@ impl Paypal {
         if response.status != 401 {
             return Ok(response);
         }
-        // Expire the cached token.
-        lock(&self.token).1 = 0;
+        self.forget_token();
         send()
+    }
+
+    fn forget_token(&self) {
+        *lock(&self.token) = Default::default();
     }
 
     fn token(&self) -> Result<String, Failure> {
@@ -238,8 +233,7 @@ impl Paypal {
             .header("authorization", format!("Basic {basic}"));
         let grant = parse(self.context.transport.send(&request)?).map_err(Failure::inconclusive)?;
         let token = grant["access_token"].as_str().ok_or_else(|| missing("the token"))?;
-        let expires_in_s = grant["expires_in"].as_u64().unwrap_or(0);
-        let ttl_s = expires_in_s.saturating_sub(TOKEN_MARGIN_S);
+        let ttl_s = grant["expires_in"].as_u64().unwrap_or(0).saturating_sub(TOKEN_MARGIN_S);
         *lock(&self.token) = (token.to_owned(), now_s.saturating_add(ttl_s));
         Ok(token.to_owned())
     }
@@ -277,7 +271,6 @@ fn link<'a>(object: &'a Value, relation: &str) -> Option<&'a str> {
     items(&object["links"]).iter().find(|link| link["rel"] == relation)?["href"].as_str()
 }
 
-/// Derives a payment's status from its capture.
 fn capture_status(payment: PaymentId, capture: &Value) -> Result<PaymentStatus, Failure> {
     match string(&capture["status"]) {
         "COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED" | "REVERSED" => {

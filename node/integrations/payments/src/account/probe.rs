@@ -1,4 +1,5 @@
-//! The results of trying an account without moving money, and the rules that all providers' probes share.
+//! A *probe* tests one capability of a payment account, such as refunds, without moving money. All providers share
+//! these results and rules.
 //!
 //! A permission to write is tried on an object that does not exist. Providers check the permission first, so
 //! "not found" shows that the account has it.
@@ -73,9 +74,9 @@ impl Subject {
     /// Fails if the provider has denied an attempt. Any other error proves nothing.
     pub(super) fn needs(self, attempts: &[Attempt], remedy: &str) -> Probe {
         let errors = attempts.iter().filter_map(|(action, result)| Some((*action, result.as_ref().err()?)));
-        let (denied, unclear): (Vec<_>, Vec<_>) = errors.partition(|it| matches!(it.1, Failure::Blocked(_)));
+        let (denied, unclear): (Vec<_>, Vec<_>) = errors.partition(|(_, error)| matches!(error, Failure::Blocked(_)));
         if let Some((_, Failure::Blocked(reason))) = denied.first() {
-            let actions = Vec::from_iter(denied.iter().map(|it| it.0)).join(" or ");
+            let actions = Vec::from_iter(denied.iter().map(|(action, _)| *action)).join(" or ");
             self.failed(&format!("The account has no permission to {actions} [{reason}]."), remedy)
         } else if let Some((action, error)) = unclear.first() {
             self.not_proven(
@@ -83,7 +84,7 @@ impl Subject {
                 "Try again. If the result stays the same, buy one ticket and refund it.",
             )
         } else {
-            let actions = Vec::from_iter(attempts.iter().map(|it| it.0)).join(", ");
+            let actions = Vec::from_iter(attempts.iter().map(|(action, _)| *action)).join(", ");
             self.passed(&format!("The account may: {actions}."))
         }
     }

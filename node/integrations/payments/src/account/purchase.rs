@@ -24,9 +24,9 @@ pub struct Purchase {
     pub descriptor: String,
     /// Hides the methods that take days to confirm, such as bank debits.
     pub is_instant_only: bool,
-    /// The buyer's IP address, if the buyer uses a mobile browser. It is not included in a payment link.
+    /// Set only for a mobile browser. It is not included in a payment link.
     #[serde(skip)]
-    pub phone: Option<IpAddr>,
+    pub mobile_ip: Option<IpAddr>,
 }
 
 /// A statement has 22 characters, of which the account's prefix takes up to 12.

@@ -84,16 +84,13 @@ impl Account for Stripe {
         self.has_seen_test_mode.load(Relaxed)
     }
 
-    /// Polls the status of a payment.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         if self.is_key_expired(terms) {
             return self.search(terms.id);
         }
         let session = match self.find_session(terms) {
             // The buyer has not opened the page yet. An unchargeable amount falls through, to be reported as refused.
-            Ok(None) if chargeable(terms.amount, &terms.currency).is_ok() => {
-                return Ok(awaiting(terms.id));
-            }
+            Ok(None) if chargeable(terms.amount, &terms.currency).is_ok() => return Ok(awaiting(terms.id)),
             lookup => self.or_create(terms, lookup)?,
         };
         match session {
@@ -164,8 +161,7 @@ impl Account for Stripe {
         Err(Failure::Unknown(KEYS_EXHAUSTED.into()))
     }
 
-    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let header = webhook.header("stripe-signature");
         let now_s = self.context.transport.now_s();
         signature::stripe::check(&self.webhook_secret.0, header, &webhook.body, now_s)?;
@@ -185,7 +181,7 @@ impl Account for Stripe {
                     return Ok(WebhookEvent::Nothing);
                 };
                 self.sessions.remember(object);
-                return self.session_status(payment, object).map(WebhookEvent::Stands);
+                return self.session_status(payment, object).map(WebhookEvent::Status);
             }
             // The response to our request had the same information, and a cancelled event causes thousands of these.
             "refund"
@@ -200,12 +196,7 @@ impl Account for Stripe {
             _ => return Ok(WebhookEvent::Nothing),
         };
         let status = self.fetch_charge(id(charge)?, object["object"] == "refund")?;
-        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
-    }
-
-    /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
-        (200, "")
+        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Status))
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {

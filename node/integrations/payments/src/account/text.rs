@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::Failure;
 
 pub const DAY_S: u64 = 86_400;
+pub const BEIJING_OFFSET_H: i8 = 8;
 
 pub fn missing(name: &str) -> Failure {
     Failure::Unknown(format!("{name} is missing or cannot be read"))
@@ -35,10 +36,8 @@ pub fn reason(code: &str, message: &str, request_id: &str) -> String {
     }
 }
 
-/// Shortens a text without splitting a character.
 pub fn truncate(text: &str, bytes_max: usize) -> &str {
-    let mut ends = (0..=bytes_max.min(text.len())).rev();
-    ends.find_map(|end| text.get(..end)).unwrap_or("").trim_end()
+    text[..text.floor_char_boundary(bytes_max)].trim_end()
 }
 
 /// Returns a JSON string, or "" for any other value.
@@ -74,20 +73,17 @@ pub(crate) fn format_hundredths(hundredths: i64) -> String {
 pub(crate) fn parse_hundredths(text: &str) -> Result<i64, Failure> {
     let (units, part) = text.split_once('.').unwrap_or((text, ""));
     let is_exact = part.len() <= 2 && units.ends_with(|last: char| last.is_ascii_digit());
-    let value = format!("{units}{part:0<2}").parse().ok();
-    value.filter(|_| is_exact).ok_or_else(|| missing("an amount"))
+    format!("{units}{part:0<2}").parse().ok().filter(|_| is_exact).ok_or_else(|| missing("an amount"))
 }
 
 pub fn query<N: AsRef<str>, V: AsRef<str>>(fields: impl IntoIterator<Item = (N, V)>) -> String {
-    let fields: Vec<_> = fields.into_iter().collect();
+    let fields = Vec::from_iter(fields);
     let pairs = fields.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
     serde_urlencoded::to_string(pairs.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-/// Formats a Unix time in Beijing's time zone.
 pub(crate) fn format_beijing_time(at_s: u64, format: &str) -> String {
-    let local = Offset::constant(8).to_datetime(timestamp(at_s));
-    local.strftime(format).to_string()
+    Offset::constant(BEIJING_OFFSET_H).to_datetime(timestamp(at_s)).strftime(format).to_string()
 }
 
 pub fn timestamp(at_s: u64) -> Timestamp {

@@ -14,7 +14,7 @@ use ring::digest::{SHA256, digest};
 use super::changes::{self, Changes, Entry, Origin, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{format_beijing_time, missing, query, reason, safe_id};
-use super::wire::{Message, Request};
+use super::wire::{FILE_BYTES_MAX, Message, Request};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, awaiting,
     charge, ended_unpaid, paid,
@@ -31,7 +31,6 @@ const REFUND: &str = "04";
 const HOUR_S: u64 = 3_600;
 /// The number of past hours to search for an existing full refund when UnionPay refuses a new one.
 const HOURS_BACK: u64 = 24;
-const FILE_BYTES_MAX: u64 = 256 << 20;
 
 pub struct Unionpay {
     pub context: AccountContext,
@@ -78,8 +77,7 @@ impl Account for Unionpay {
         probe::run(self, webhook_url)
     }
 
-    /// Polls the status of a payment.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         match self.find(&terms.short_id()?, terms.started_s)? {
             Some(reply) if transaction_state(field(&reply, "origRespCode")) == RefundState::Done => {
                 purchase_status(terms.id, &reply)
@@ -94,7 +92,7 @@ impl Account for Unionpay {
         if terms.id.short().is_none() {
             return Ok(ended_unpaid(terms.id));
         }
-        Ok(PaymentStatus { is_open: false, ..self.ask(terms)? })
+        Ok(PaymentStatus { is_open: false, ..self.poll(terms)? })
     }
 
     fn refund(&self, refund: &RefundRequest) -> Result<PaymentStatus, Failure> {
@@ -123,8 +121,7 @@ impl Account for Unionpay {
         }
     }
 
-    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let reply: Fields = serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
         unionpay::check(&self.issuer, &reply, self.context.transport.now_s())?;
         // UnionPay signs for all merchants with one key, and any of them could use our webhook URL.
@@ -138,10 +135,9 @@ impl Account for Unionpay {
             (REFUND, _) if state == RefundState::Done => parse_refund(&reply).map(|refund| refund.status(state)),
             _ => None,
         };
-        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
+        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Status))
     }
 
-    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "ok")
     }
@@ -161,9 +157,7 @@ impl Account for Unionpay {
         let reply = self.call(&request.for_file())?;
         match field(&reply, "respCode") {
             "00" => {}
-            "98" => {
-                return Err(Failure::Refused("respCode 98: there is no file for that day".into()));
-            }
+            "98" => return Err(Failure::Refused("respCode 98: there is no file for that day".into())),
             _ => return Err(failure(&reply)),
         }
         let (packed, mut file) = (base64(field(&reply, "fileContent"))?, Vec::new());
@@ -221,8 +215,7 @@ impl Unionpay {
         let number = order_number(refund);
         for at_s in times_s {
             if let Some(reply) = self.find(&number, at_s)? {
-                let amount = field(&reply, "txnAmt").parse();
-                let amount = amount.map_err(|_| missing("txnAmt"));
+                let amount = field(&reply, "txnAmt").parse().map_err(|_| missing("txnAmt"));
                 let state = transaction_state(field(&reply, "origRespCode"));
                 return refund.existing_status(state, amount).map(Some);
             }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::changes::{self, Changes, Origin, ReadStatement};
 use super::probe::{Probe, require};
-use super::text::{format_beijing_time, id, integer, missing, query, reason, refund_number, string};
+use super::text::{BEIJING_OFFSET_H, format_beijing_time, id, integer, missing, query, reason, refund_number, string};
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
@@ -56,15 +56,13 @@ impl Account for Wechatpay {
         _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
         let body = self.order(terms, until_s, purchase)?;
-        // `phone` is the buyer's IP address, if they use a mobile browser.
-        if let Some(address) = purchase.phone.filter(|it| self.h5 && is_visible_to(&self.api, *it)) {
+        if let Some(address) = purchase.mobile_ip.filter(|it| self.h5 && is_visible_to(&self.api, *it)) {
             match self.parse(self.post_h5(body.clone(), address)?) {
                 Ok(order) => {
                     let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
                     let separator = if page.contains('?') { '&' } else { '?' };
                     let return_url = query([("redirect_url", (self.context.return_url)(terms))]);
-                    let url = format!("{page}{separator}{return_url}");
-                    return Ok(NextAction::Address(url));
+                    return Ok(NextAction::Address(format!("{page}{separator}{return_url}")));
                 }
                 // Fall back to a QR code. The merchant has no H5 contract, or the order was opened on a computer first,
                 // or it has ended.
@@ -80,8 +78,7 @@ impl Account for Wechatpay {
             // WeChat Pay refuses a request that differs from an order's first one, such as Native after H5. If the
             // order exists, it may be open in the buyer's app.
             Err(error @ Failure::Refused(_)) => {
-                let number = terms.short_id()?;
-                let existing = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
+                let existing = self.get_trade(&terms.short_id()?)?;
                 if error_code(&existing) == "ORDERNOTEXIST" {
                     return Err(error);
                 }
@@ -104,10 +101,9 @@ impl Account for Wechatpay {
         Ok(probes)
     }
 
-    /// Polls the status of a payment.
-    fn ask(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
+    fn poll(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let number = terms.short_id()?;
-        let response = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
+        let response = self.get_trade(&number)?;
         if error_code(&response) == "ORDERNOTEXIST" {
             return Ok(awaiting(terms.id));
         }
@@ -129,7 +125,7 @@ impl Account for Wechatpay {
         }
         let closed = self.parse(response);
         // Only a query shows whether the buyer paid before the order was closed.
-        let status = self.ask(terms)?;
+        let status = self.poll(terms)?;
         if status.is_open {
             closed?;
         }
@@ -159,8 +155,7 @@ impl Account for Wechatpay {
         }
     }
 
-    /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
-    fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+    fn read_webhook(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         if let Some(notice) = refund_notice::parse(webhook) {
             return refund_notice::handle(self, &notice);
         }
@@ -173,15 +168,14 @@ impl Account for Wechatpay {
             return Ok(WebhookEvent::Nothing);
         };
         if event["event_type"] == "TRANSACTION.SUCCESS" {
-            return trade_status(payment, &data).map(WebhookEvent::Stands);
+            return trade_status(payment, &data).map(WebhookEvent::Status);
         }
         if !data["out_refund_no"].is_string() {
             return Ok(WebhookEvent::Nothing);
         }
-        refund_status(payment, &data, string(&data["refund_status"])).map(WebhookEvent::Stands)
+        refund_status(payment, &data, string(&data["refund_status"])).map(WebhookEvent::Status)
     }
 
-    /// Returns the HTTP status and body that acknowledge a webhook.
     fn receipt(&self, webhook: &Message) -> (u16, &'static str) {
         if refund_notice::parse(webhook).is_some() { (200, refund_notice::RECEIPT) } else { (204, "") }
     }
@@ -204,7 +198,7 @@ impl Account for Wechatpay {
 
     fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
         let fetch = |day| changes::entries(self.statement(day), &["NOSTATEMENTEXIST"], read);
-        Changes::of_statement(from_s, self.context.transport.now_s(), 8, fetch, |entry| {
+        Changes::of_statement(from_s, self.context.transport.now_s(), BEIJING_OFFSET_H, fetch, |entry| {
             Ok(Origin::of_request(&entry.request, if entry.id.is_empty() { &entry.request } else { &entry.id }))
         })
     }
@@ -244,6 +238,10 @@ impl Wechatpay {
 
     fn get(&self, path: &str) -> Result<Response, Failure> {
         self.send(Request::get(format!("{}{path}", self.api)))
+    }
+
+    fn get_trade(&self, number: &str) -> Result<Response, Failure> {
+        self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))
     }
 
     fn post(&self, path: &str, body: &Value) -> Result<Response, Failure> {
@@ -324,8 +322,7 @@ fn trade_status(payment: PaymentId, trade: &Value) -> Result<PaymentStatus, Fail
             // `payer_total` would exclude the part paid with coupons.
             let amount = integer(&trade["amount"]["total"])?;
             let currency = trade["amount"]["currency"].as_str().unwrap_or("CNY");
-            let id = id(&trade["transaction_id"])?;
-            Ok(paid(payment, vec![charge(id, amount, currency)]))
+            Ok(paid(payment, vec![charge(id(&trade["transaction_id"])?, amount, currency)]))
         }
         "NOTPAY" | "USERPAYING" | "ACCEPT" | "PAYERROR" => Ok(awaiting(payment)),
         "CLOSED" | "REVOKED" => Ok(ended_unpaid(payment)),

@@ -7,13 +7,12 @@ use super::text::{reason, string};
 
 /// The size limit of any response other than a statement file.
 const RESPONSE_BYTES_MAX: u64 = 4 << 20;
-const FILE_BYTES_MAX: u64 = 256 << 20;
+pub const FILE_BYTES_MAX: u64 = 256 << 20;
 
 pub trait Transport: Send + Sync {
     /// Sends a request once, without following redirects. An HTTP error status is returned as `Ok`.
     fn send(&self, request: &Request) -> Result<Response, Failure>;
 
-    /// Returns Unix seconds.
     fn now_s(&self) -> u64;
 }
 
@@ -40,8 +39,7 @@ pub struct Response {
 impl Message {
     /// Returns a header's value, or an empty string.
     pub fn header(&self, name: &str) -> &str {
-        let header = self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name));
-        header.map_or("", |(_, value)| value)
+        self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map_or("", |(_, value)| value)
     }
 
     /// Returns the body as JSON, or `null`.
@@ -64,10 +62,8 @@ impl Request {
     }
 
     fn post(url: String, content_type: &str, body: String) -> Request {
-        let mut request = Request::get(url).header("content-type", content_type);
-        request.method = "POST";
-        request.message.body = body.into_bytes();
-        request
+        let message = Message { headers: Vec::new(), body: body.into_bytes() };
+        Request { method: "POST", url, message, is_file: false }.header("content-type", content_type)
     }
 
     pub(super) fn header(mut self, name: &str, value: impl Into<String>) -> Request {
@@ -98,7 +94,6 @@ impl Response {
         reason(&format!("HTTP {} {code}", self.status), message, id)
     }
 
-    /// Classifies an error by its status.
     pub(super) fn classify(&self, reason: String) -> Failure {
         match self.status {
             401 | 403 | 407 => Failure::Blocked(reason),

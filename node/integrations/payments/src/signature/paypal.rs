@@ -4,7 +4,6 @@
 
 use super::{VerifyError, check_rsa};
 
-/// The headers of a message.
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
     /// `paypal-transmission-id`

@@ -24,7 +24,6 @@ impl Key {
         }
     }
 
-    /// The bytes of a shared secret.
     pub fn secret(&self) -> &[u8] {
         match self {
             Key::Secret(secret) => secret,
@@ -33,7 +32,6 @@ impl Key {
     }
 }
 
-/// The three headers of a message.
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
     /// `webhook-id`
@@ -64,8 +62,7 @@ pub fn check(key: &Key, headers: Headers<'_>, body: &[u8], now_s: u64) -> Result
         match (version, key) {
             ("v1", Key::Secret(secret)) => ct_eq(mac(secret, &parts).as_ref(), &signature),
             ("v1a", Key::Public(public)) => {
-                let key = UnparsedPublicKey::new(&ED25519, public);
-                key.verify(&parts.concat(), &signature).is_ok()
+                UnparsedPublicKey::new(&ED25519, public).verify(&parts.concat(), &signature).is_ok()
             }
             _ => false,
         }

@@ -22,7 +22,6 @@ pub struct Issuer {
     pub is_test: bool,
 }
 
-/// Returns the text that RSA signs.
 pub fn signed_text(fields: &Fields) -> String {
     hex::encode(digest(&SHA256, joined(fields).as_bytes()))
 }
@@ -54,8 +53,7 @@ fn check_certificate(issuer: &Issuer, pem: &str, now_s: u64) -> Result<(), Verif
     // The authority still issues certificates with SHA-1.
     let algorithms = [&RSA_PKCS1_2048_8192_SHA256, &RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY];
     let is_issued = algorithms.into_iter().any(|algorithm| {
-        let key = UnparsedPublicKey::new(algorithm, &key);
-        key.verify(certificate.signed, certificate.signature).is_ok()
+        UnparsedPublicKey::new(algorithm, &key).verify(certificate.signed, certificate.signature).is_ok()
     });
     // Every merchant has a certificate from the same CA. The holder is the third part of the common name.
     let subject = String::from_utf8_lossy(certificate.subject);

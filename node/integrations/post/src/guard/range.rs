@@ -44,11 +44,8 @@ pub fn is_private(address: IpAddr) -> bool {
                 || matches!(address.octets(), [0 | 224.., ..] | [100, 64..=127, ..] | [192, 0, 0, _] | [198, 18 | 19, ..])
         }
         IpAddr::V6(address) => match address.segments() {
-            // A NAT64 address is classified by its target: an IPv6-only network reaches the internet this way.
-            [0x64, 0xff9b, 0, 0, 0, 0, ..] => {
-                // The IPv4 target is in the low 32 bits.
-                is_private(IpAddr::V4((address.to_bits() as u32).into()))
-            }
+            // A NAT64 address is classified by the IPv4 target in its low 32 bits, because IPv6-only networks need it.
+            [0x64, 0xff9b, 0, 0, 0, 0, ..] => is_private(IpAddr::V4((address.to_bits() as u32).into())),
             // Protocol assignments such as Teredo, documentation, and 6to4.
             [0x2001, 0..=0x1ff | 0xdb8, ..] | [0x2002 | 0x3fff, ..] => true,
             // The rest of the global unicast range. Everything outside it is private, even IPv4-mapped addresses.

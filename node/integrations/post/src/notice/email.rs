@@ -48,6 +48,7 @@ impl Notice {
     pub(crate) fn email_with(&self, sections: &[EmailSection]) -> Email {
         let (wording, organiser) = (Wording::new(self), &self.details.organiser);
         let (mut inline, mut attachments) = self.files();
+        // The files of further orders are numbered, as in `tickets-2.pdf`.
         for (number, section) in (2..).zip(sections) {
             // A section without text only adds files, whose names are unique.
             if section.text.is_empty() {
@@ -55,12 +56,9 @@ impl Notice {
                 continue;
             }
             inline.extend_from_slice(&section.inline);
-            attachments.extend(
-                section
-                    .attachments
-                    .iter()
-                    .map(|file| Attachment { name: file.name.replace('.', &format!("-{number}.")), ..file.clone() }),
-            );
+            for file in &section.attachments {
+                attachments.push(Attachment { name: file.name.replace('.', &format!("-{number}.")), ..file.clone() });
+            }
         }
         let rows = String::from_iter(sections.iter().map(|it| it.html.as_str()));
         let logo = organiser.logo.iter().map(|(logo, ..)| logo.clone());

@@ -56,8 +56,7 @@ impl Languages {
     /// Returns the closest language: for `de-AT` that is `de-at`, then `de`, then English.
     pub fn find(&self, tag: &str) -> &Language {
         let tag = self.locales.for_reader(tag).tag();
-        let found = self.all.iter().find(|it| it.locale.tag() == tag);
-        found.unwrap_or(&self.all[0])
+        self.all.iter().find(|it| it.locale.tag() == tag).unwrap_or(&self.all[0])
     }
 
     pub fn locales(&self) -> &onsale_locale::Languages {
@@ -97,7 +96,7 @@ impl Language {
         })
     }
 
-    /// Redirects the key of a phrase that the shop shares.
+    /// Falls back on the phrases that are shared with the shop.
     fn key(&self, key: &str) -> String {
         if self.locale.has(key) { key.to_owned() } else { format!("common.{key}") }
     }

@@ -68,9 +68,7 @@ pub(super) fn order(notice: &Notice, wording: &Wording) -> String {
         blocks.push(block(lines).replace('\n', "\n   "));
     }
     blocks.push(block([&wording.instructions]));
-    let price = details.price.iter();
-    let price = price.map(|it| language.labelled(&it.label, &it.amount));
-    blocks.push(block(price));
+    blocks.push(block(details.price.iter().map(|it| language.labelled(&it.label, &it.amount))));
     if !details.refund_terms.is_empty() {
         let heading = language.text("label.refunds");
         blocks.push(format!("{heading}\n{}", block(&details.refund_terms)));

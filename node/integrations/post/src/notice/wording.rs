@@ -161,7 +161,7 @@ fn text(notice: &Notice, occasion: &str) -> String {
             language.paragraph(&[fill_with(&key, "to", to), fill_with("update.refund", "time", answer_until)])
         }
         NoticeKind::Reversal { refunds, tickets, .. } => {
-            let refunds = refunds.iter().map(|(method, amount)| fill_with(refund_phrase(*method), "amount", amount));
+            let refunds = refunds.iter().map(|(method, amount)| fill_with(method.phrase(), "amount", amount));
             let mut sentences = Vec::from_iter(refunds);
             match tickets {
                 TicketOutcome::Returned => {}
@@ -184,18 +184,14 @@ fn text(notice: &Notice, occasion: &str) -> String {
 impl RefundMethod {
     /// Returns the key of its sentence in the language files.
     pub fn phrase(self) -> &'static str {
-        refund_phrase(self)
-    }
-}
-
-fn refund_phrase(method: RefundMethod) -> &'static str {
-    match method {
-        RefundMethod::Provider => "refund.provider",
-        RefundMethod::AfterDispute => "refund.after_dispute",
-        RefundMethod::BankTransfer => "refund.bank_transfer",
-        RefundMethod::Seller => "refund.seller",
-        RefundMethod::Voucher => "refund.voucher",
-        RefundMethod::VoucherPayout => "refund.voucher_payout",
+        match self {
+            Self::Provider => "refund.provider",
+            Self::AfterDispute => "refund.after_dispute",
+            Self::BankTransfer => "refund.bank_transfer",
+            Self::Seller => "refund.seller",
+            Self::Voucher => "refund.voucher",
+            Self::VoucherPayout => "refund.voucher_payout",
+        }
     }
 }
 

@@ -79,26 +79,26 @@ pub enum Variable {
 impl TemplateKind {
     fn from_notice(notice: &Notice) -> TemplateKind {
         match &notice.about {
-            NoticeKind::Issued { reason: IssueReason::Gift, .. } => TemplateKind::GiftReceived,
-            NoticeKind::Issued { total, .. } if total.is_empty() => TemplateKind::Tickets,
-            NoticeKind::Issued { .. } => TemplateKind::Order,
-            NoticeKind::Given { .. } => TemplateKind::GiftGiven,
-            NoticeKind::Offered { .. } => TemplateKind::ResaleOffered,
-            NoticeKind::YourTurn { .. } => TemplateKind::YourTurn,
-            NoticeKind::WaitingList { .. } => TemplateKind::WaitingList,
+            NoticeKind::Issued { reason: IssueReason::Gift, .. } => Self::GiftReceived,
+            NoticeKind::Issued { total, .. } if total.is_empty() => Self::Tickets,
+            NoticeKind::Issued { .. } => Self::Order,
+            NoticeKind::Given { .. } => Self::GiftGiven,
+            NoticeKind::Offered { .. } => Self::ResaleOffered,
+            NoticeKind::YourTurn { .. } => Self::YourTurn,
+            NoticeKind::WaitingList { .. } => Self::WaitingList,
             NoticeKind::Test | NoticeKind::SignIn { .. } | NoticeKind::Phrased { .. } | NoticeKind::Mailing { .. } => {
-                TemplateKind::Test
+                Self::Test
             }
-            NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => TemplateKind::NewVenue,
-            NoticeKind::Order { .. } => TemplateKind::Order,
-            NoticeKind::Tickets { .. } => TemplateKind::Tickets,
-            NoticeKind::OpeningSoon { .. } => TemplateKind::OpeningSoon,
-            NoticeKind::Reversal { tickets: crate::TicketOutcome::Resold { .. }, .. } => TemplateKind::Refund,
-            NoticeKind::Reversal { refunds, .. } if refunds.is_empty() => TemplateKind::Voided,
-            NoticeKind::Refund { .. } | NoticeKind::Reversal { .. } => TemplateKind::Refund,
-            NoticeKind::Moved { .. } => TemplateKind::Moved,
-            NoticeKind::Cancelled => TemplateKind::Cancelled,
-            NoticeKind::SlowPayment { .. } => TemplateKind::SlowPayment,
+            NoticeKind::Moved { .. } if notice.details.change == EventChange::Venue => Self::NewVenue,
+            NoticeKind::Order { .. } => Self::Order,
+            NoticeKind::Tickets { .. } => Self::Tickets,
+            NoticeKind::OpeningSoon { .. } => Self::OpeningSoon,
+            NoticeKind::Reversal { tickets: crate::TicketOutcome::Resold { .. }, .. } => Self::Refund,
+            NoticeKind::Reversal { refunds, .. } if refunds.is_empty() => Self::Voided,
+            NoticeKind::Refund { .. } | NoticeKind::Reversal { .. } => Self::Refund,
+            NoticeKind::Moved { .. } => Self::Moved,
+            NoticeKind::Cancelled => Self::Cancelled,
+            NoticeKind::SlowPayment { .. } => Self::SlowPayment,
         }
     }
 
@@ -107,55 +107,40 @@ impl TemplateKind {
             Variable::Event | Variable::Name | Variable::Date | Variable::Venue => true,
             Variable::Order => !matches!(
                 self,
-                TemplateKind::OpeningSoon
-                    | TemplateKind::GiftReceived
-                    | TemplateKind::YourTurn
-                    | TemplateKind::WaitingList
-                    | TemplateKind::Test
+                Self::OpeningSoon | Self::GiftReceived | Self::YourTurn | Self::WaitingList | Self::Test
             ),
-            Variable::Amount => {
-                matches!(self, TemplateKind::Order | TemplateKind::Refund | TemplateKind::ResaleOffered)
-            }
-            Variable::Time => matches!(self, TemplateKind::OpeningSoon | TemplateKind::Moved),
-            Variable::Until => matches!(
-                self,
-                TemplateKind::Moved | TemplateKind::NewVenue | TemplateKind::YourTurn | TemplateKind::WaitingList
-            ),
+            Variable::Amount => matches!(self, Self::Order | Self::Refund | Self::ResaleOffered),
+            Variable::Time => matches!(self, Self::OpeningSoon | Self::Moved),
+            Variable::Until => matches!(self, Self::Moved | Self::NewVenue | Self::YourTurn | Self::WaitingList),
         }
     }
 }
 
 impl Variable {
     fn name_and_value(self, notice: &Notice) -> (&'static str, String) {
-        let (amount, time, until) = match &notice.about {
-            NoticeKind::Order { total: amount, .. }
-            | NoticeKind::Issued { total: amount, .. }
-            | NoticeKind::Offered { price: amount, .. }
-            | NoticeKind::Refund { amount }
-            | NoticeKind::Reversal { amount, .. } => (&**amount, "", ""),
-            NoticeKind::OpeningSoon { at } => ("", &**at, ""),
-            NoticeKind::Moved { to, answer_until } => ("", &**to, &**answer_until),
-            NoticeKind::YourTurn { until } | NoticeKind::WaitingList { until } => ("", "", &**until),
-            NoticeKind::Tickets { .. }
-            | NoticeKind::Given { .. }
-            | NoticeKind::Cancelled
-            | NoticeKind::SlowPayment { .. }
-            | NoticeKind::SignIn { .. }
-            | NoticeKind::Phrased { .. }
-            | NoticeKind::Mailing { .. }
-            | NoticeKind::Test => ("", "", ""),
-        };
+        let (mut amount, mut time, mut until) = ("", "", "");
+        match &notice.about {
+            NoticeKind::Order { total, .. }
+            | NoticeKind::Issued { total, .. }
+            | NoticeKind::Offered { price: total, .. }
+            | NoticeKind::Refund { amount: total }
+            | NoticeKind::Reversal { amount: total, .. } => amount = total.as_str(),
+            NoticeKind::OpeningSoon { at } => time = at.as_str(),
+            NoticeKind::Moved { to, answer_until } => (time, until) = (to.as_str(), answer_until.as_str()),
+            NoticeKind::YourTurn { until: end } | NoticeKind::WaitingList { until: end } => until = end.as_str(),
+            _ => {}
+        }
         // An order's id fits only without its hyphens.
         let order = notice.order.replace('-', "");
         let (name, value) = match self {
-            Variable::Event => ("event", &*notice.event),
-            Variable::Name => ("name", &*notice.name),
-            Variable::Order => ("order", &*order),
-            Variable::Amount => ("amount", amount),
-            Variable::Time => ("time", time),
-            Variable::Until => ("until", until),
-            Variable::Date => ("date", &*notice.details.short_date),
-            Variable::Venue => ("venue", &*notice.details.venue),
+            Self::Event => ("event", &*notice.event),
+            Self::Name => ("name", &*notice.name),
+            Self::Order => ("order", &*order),
+            Self::Amount => ("amount", amount),
+            Self::Time => ("time", time),
+            Self::Until => ("until", until),
+            Self::Date => ("date", &*notice.details.short_date),
+            Self::Venue => ("venue", &*notice.details.venue),
         };
         let value = text::single_line(value).chars().take(VALUE_CHARS_MAX).collect();
         (name, value)

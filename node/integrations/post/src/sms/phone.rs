@@ -17,9 +17,7 @@ pub(crate) fn international(typed: &str, country: &str) -> Result<String, &'stat
             return Err("the phone number has no country code, and the destination does not set country");
         }
         // North America dials 1 where others dial 0, and no area code begins with it.
-        Number::Local(bare) if country == "1" => {
-            format!("1{}", bare.strip_prefix('1').unwrap_or(&bare))
-        }
+        Number::Local(bare) if country == "1" => format!("1{}", bare.strip_prefix('1').unwrap_or(&bare)),
         // The buyer typed the country code without `+`.
         Number::Local(bare) if bare.starts_with(country) && bare.len() > national_digits_max(country) => bare,
         Number::Local(bare) => format!("{country}{}", bare.strip_prefix('0').unwrap_or(&bare)),

@@ -10,7 +10,7 @@ use crate::{DeliveryError, DestinationConfig, Receipt};
 const MESSAGE_ERRORS: [&str; 8] = ["3", "6", "7", "12", "15", "29", "33", "34"];
 
 pub(super) fn build_request(config: &DestinationConfig, message: &Message<'_>) -> Call {
-    let text = message.notice.plain_text().sms;
+    let text = message.notice.sms();
     // Unicode halves the capacity of a segment. The GSM alphabet has all printable ASCII except the backtick.
     let is_gsm = text.chars().all(|c| (c.is_ascii() && c != '`') || "£¥€äöüÄÖÜßàèéùìòÉñÑåÅæÆøØ".contains(c));
     Call::form(

@@ -1,4 +1,4 @@
-//! Decides whether a refusal is the recipient's or the sender's problem, by whom it affects. It does no I/O.
+//! Decides whether a refusal is the recipient's or the sender's problem, from whom it affects. It does no I/O.
 //!
 //! Servers report the sender's quota with the same codes as a recipient's full mailbox. So a refusal is final only if
 //! the server keeps refusing that recipient while it accepts others. Forgetting any of this state only causes retries.
@@ -14,7 +14,7 @@ use crate::{Cause, DeliveryError};
 const RECIPIENTS_IN_A_ROW: u32 = 3;
 /// A recipient has failed after this many refusals with accepted messages between them.
 const STRIKES_MAX: u32 = 3;
-/// How long a reply cannot fail a message after it has turned out to be general or transient.
+/// For this long, a reply code that has proved `general` or `transient` causes only retries.
 const DOUBT_TTL: Duration = Duration::from_secs(3_600);
 /// Stretches the caller's attempts at an undecided message over five days (RFC 5321, section 4.5.4.1).
 const DELAY_MAX: Duration = Duration::from_secs(1_200);
@@ -28,12 +28,13 @@ pub(crate) struct Blame {
     /// The number of recipients that were refused since the last accepted message.
     in_a_row: u32,
     suspects: HashMap<u64, Suspect>,
-    /// When each reply last went to several recipients in a row.
+    /// When each reply code last went to several recipients in a row.
     general: HashMap<u64, Instant>,
-    /// When a recipient who had got each reply was last accepted after all.
+    /// When a recipient who had got each reply code was last accepted after all.
     transient: HashMap<u64, Instant>,
 }
 
+/// A recipient whom the server has refused.
 struct Suspect {
     since: Instant,
     reply: u64,
@@ -51,8 +52,8 @@ impl Blame {
         }
     }
 
-    /// `takes_others` says that the server called the address invalid, and accepted another in the same session.
-    pub fn judge(&mut self, to: &str, failure: &Failure, takes_others: bool, now: Instant) -> DeliveryError {
+    /// `accepts_others` says that the server called the address invalid, and accepted another in the same session.
+    pub fn classify(&mut self, to: &str, failure: &Failure, accepts_others: bool, now: Instant) -> DeliveryError {
         let why = Cause::Smtp(failure.clone());
         if failure.concerns_sender() {
             return DeliveryError::Later { why, after: None };
@@ -62,25 +63,27 @@ impl Blame {
         }
         let key = self.hasher.hash_one(to);
         // A server that has not relayed anything yet may know only its own addresses.
-        let is_own_fault = takes_others && self.accepted > 0;
+        let is_bad_address = accepts_others && self.accepted > 0;
         let reply = self.hasher.hash_one((failure.code, &failure.status));
-        let is_in = |replies: &HashMap<u64, Instant>| replies.get(&reply).is_some_and(|at| now - *at < DOUBT_TTL);
-        let (is_general, is_transient) = (is_in(&self.general), is_in(&self.transient));
+        let is_recent_in =
+            |replies: &HashMap<u64, Instant>| replies.get(&reply).is_some_and(|at| now - *at < DOUBT_TTL);
+        let (is_general, is_transient) = (is_recent_in(&self.general), is_recent_in(&self.transient));
         let suspect = self.suspects.entry(key).or_insert(Suspect { since: now, reply, strikes: 0, accepted: None });
         suspect.reply = reply;
+        // A further refusal is a strike only if the server has accepted a message since the last one.
         if suspect.accepted.replace(self.accepted) != Some(self.accepted) {
             suspect.strikes += 1;
             // The retries of a few bad addresses must not look like an outage.
-            self.in_a_row += u32::from(!is_own_fault && (suspect.strikes == 1 || is_transient));
+            self.in_a_row += u32::from(!is_bad_address && (suspect.strikes == 1 || is_transient));
         }
-        if !is_own_fault && self.in_a_row >= RECIPIENTS_IN_A_ROW {
+        if !is_bad_address && self.in_a_row >= RECIPIENTS_IN_A_ROW {
             self.general.insert(reply, now);
             return DeliveryError::Later { why, after: None };
         }
         if !failure.is_permanent() {
             return DeliveryError::Deferred { why, after: None };
         }
-        if is_own_fault || suspect.strikes >= STRIKES_MAX && !is_general && !is_transient {
+        if is_bad_address || suspect.strikes >= STRIKES_MAX && !is_general && !is_transient {
             self.suspects.remove(&key);
             return DeliveryError::Refused(why);
         }
@@ -95,7 +98,7 @@ mod tests {
 
     /// Refuses the recipients in lower case, and accepts those in upper case. Returns a letter for each outcome:
     /// `d`eferred, `p`ostponed, `r`efused, or a dot.
-    fn outcomes(code: u16, takes_others: bool, recipients: &str) -> String {
+    fn outcomes(code: u16, accepts_others: bool, recipients: &str) -> String {
         let (mut blame, now) = (Blame::default(), Instant::now());
         let failure = Failure::reply(Step::Recipient, code, "no");
         String::from_iter(recipients.chars().map(|letter| {
@@ -104,7 +107,7 @@ mod tests {
                 blame.accept(&to, now);
                 return '.';
             }
-            blame.judge(&to, &failure, takes_others, now).to_string().remove(0)
+            blame.classify(&to, &failure, accepts_others, now).to_string().remove(0)
         }))
     }
 

@@ -20,6 +20,7 @@ use crate::guard::Guard;
 use crate::{DestinationConfig, trust};
 
 const OK: &[u16] = &[250, 251, 252];
+const READY: u16 = 220;
 const LOGGED_IN: u16 = 235;
 const CHALLENGE: u16 = 334;
 const SEND_MESSAGE: u16 = 354;
@@ -96,7 +97,7 @@ impl Connector {
     pub fn connect(&self, limits: Limits) -> Result<Connection, Failure> {
         let wire = self.open(limits).map_err(|error| Failure::new(Step::Connection, error))?;
         let mut connection = Connection { wire, extensions: Vec::new(), accepted: 0 };
-        connection.ask(Step::Connection, "", &[220], limits)?;
+        connection.command(Step::Connection, "", &[READY], limits)?;
         self.greet(&mut connection, Step::Connection, limits)?;
         let can_upgrade = self.security != Security::Tls && connection.offers("STARTTLS");
         // A login is encrypted whenever the server supports it, even on a private network.
@@ -104,7 +105,7 @@ impl Connector {
             if !can_upgrade {
                 return Err(Failure::new(Step::StartTls, "STARTTLS is not supported on this server"));
             }
-            connection.ask(Step::StartTls, "STARTTLS\r\n", &[220], limits)?;
+            connection.command(Step::StartTls, "STARTTLS\r\n", &[READY], limits)?;
             self.encrypt(&mut connection.wire).map_err(|error| Failure::new(Step::StartTls, error))?;
             self.greet(&mut connection, Step::StartTls, limits)?;
         }
@@ -138,7 +139,7 @@ impl Connector {
     }
 
     fn greet(&self, connection: &mut Connection, step: Step, limits: Limits) -> Result<(), Failure> {
-        let lines = connection.ask(step, &self.hello, OK, limits)?.lines;
+        let lines = connection.command(step, &self.hello, OK, limits)?.lines;
         connection.extensions = lines[1..].iter().map(|it| it.trim().to_ascii_uppercase()).collect();
         Ok(())
     }
@@ -151,7 +152,7 @@ impl Connector {
         });
         let mut send = |command: &str, secret: &str, codes: &[u16]| {
             let line = format!("{command}{}\r\n", STANDARD.encode(secret));
-            connection.ask(Step::Login, line, codes, limits).map(|it| it.code)
+            connection.command(Step::Login, line, codes, limits).map(|it| it.code)
         };
         let result = match &self.tokens {
             Some(tokens) if has_oauth => {
@@ -197,7 +198,7 @@ impl Connection {
         }
         let steps = [(Step::Sender, OK), (Step::Recipient, OK), (Step::Data, &[SEND_MESSAGE][..])];
         for (at, ((step, codes), command)) in steps.into_iter().zip(commands).enumerate() {
-            if let Err(failure) = self.ask(step, command, codes, limits) {
+            if let Err(failure) = self.command(step, command, codes, limits) {
                 if is_pipelined {
                     self.skip_replies(steps.len() - at - 1, limits);
                 }
@@ -220,13 +221,13 @@ impl Connection {
 
     /// Sends the announced message, which `wire::frame` has prepared.
     pub fn transfer(&mut self, framed: &[u8], limits: Limits) -> Result<(), Failure> {
-        self.ask(Step::Message, framed, OK, limits)?;
+        self.command(Step::Message, framed, OK, limits)?;
         self.accepted += 1;
         Ok(())
     }
 
     pub(crate) fn add_recipient(&mut self, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
-        self.ask(Step::Recipient, recipient(to), OK, limits).map(drop)
+        self.command(Step::Recipient, recipient(to), OK, limits).map(drop)
     }
 
     pub fn close(mut self) {
@@ -234,14 +235,18 @@ impl Connection {
         let _ = self.wire.exchange(b"QUIT\r\n", Instant::now() + QUIT_TIMEOUT);
     }
 
-    fn ask(&mut self, step: Step, bytes: impl AsRef<[u8]>, codes: &[u16], limits: Limits) -> Result<Reply, Failure> {
+    fn command(
+        &mut self,
+        step: Step,
+        bytes: impl AsRef<[u8]>,
+        codes: &[u16],
+        limits: Limits,
+    ) -> Result<Reply, Failure> {
         let failure = match self.wire.exchange(bytes.as_ref(), limits.for_step(step)) {
             Ok(reply) if codes.contains(&reply.code) => return Ok(reply),
-            Ok(reply) if reply.code >= 400 => {
-                return Err(Failure::reply(step, reply.code, &reply.text()));
-            }
+            Ok(reply) if reply.code >= 400 => return Err(Failure::reply(step, reply.code, &reply.text())),
             Ok(reply) => Failure::new(step, format!("unexpected reply {}", reply.code)),
-            Err(error) if error.kind() == std::io::ErrorKind::TimedOut => Failure::timeout(step),
+            Err(error) if error.kind() == io::ErrorKind::TimedOut => Failure::timeout(step),
             Err(error) => Failure::new(step, error),
         };
         // Later replies could not be matched with their commands.

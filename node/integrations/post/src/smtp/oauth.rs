@@ -1,7 +1,7 @@
 //! Access tokens for XOAUTH2, from an OAuth 2.0 token endpoint (RFC 6749) or from a file.
 
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use onsale_units::lock;
@@ -97,7 +97,7 @@ impl Tokens {
 
     /// Makes the next login fetch another token.
     pub(crate) fn invalidate(&self, rejected: &str) {
-        self.grant().access.take_if(|(token, _)| token == rejected);
+        lock(&self.grant).access.take_if(|(token, _)| token == rejected);
     }
 
     fn read(&self) -> Result<String, String> {
@@ -107,7 +107,7 @@ impl Tokens {
     }
 
     fn fetch(&self, agent: &Agent, deadline: Instant) -> Result<String, String> {
-        let mut grant = self.grant();
+        let mut grant = lock(&self.grant);
         let now = Instant::now();
         if let Some((token, _)) = grant.access.as_ref().filter(|(_, until)| now < *until) {
             return Ok(token.clone());
@@ -152,10 +152,6 @@ impl Tokens {
         let usable = Duration::from_secs(lifetime_s.saturating_sub(MARGIN_S).max(lifetime_s / 2));
         grant.access = Some((access.clone(), now + usable));
         Ok(access)
-    }
-
-    fn grant(&self) -> MutexGuard<'_, Grant> {
-        lock(&self.grant)
     }
 }
 

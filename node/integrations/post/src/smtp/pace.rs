@@ -21,7 +21,7 @@ pub struct Pace {
     /// The end of the last run of refusals, and the number of messages accepted since.
     resumed_at: Option<Instant>,
     accepted: u32,
-    measured: Duration,
+    measured_interval: Duration,
 }
 
 impl Pace {
@@ -33,7 +33,7 @@ impl Pace {
         if std::mem::take(&mut self.refusals) >= REFUSALS_MIN {
             let cycle = self.resumed_at.replace(now).map(|at| now - at);
             let cycle = cycle.filter(|it| *it <= CYCLE_MAX).unwrap_or_default();
-            self.measured = INTERVAL_MAX.min(cycle / std::mem::take(&mut self.accepted).max(1));
+            self.measured_interval = INTERVAL_MAX.min(cycle / std::mem::take(&mut self.accepted).max(1));
         }
         self.accepted = self.accepted.saturating_add(1);
     }
@@ -41,7 +41,7 @@ impl Pace {
     /// Returns the time to leave between messages.
     pub fn interval(&self, now: Instant) -> Duration {
         let age = self.resumed_at.map_or(0.0, |at| (now - at).as_secs_f64() / RECOVERY_S);
-        self.measured.mul_f64(OPTIMISM * (-age * age).exp2())
+        self.measured_interval.mul_f64(OPTIMISM * (-age * age).exp2())
     }
 }
 

@@ -1,7 +1,7 @@
 //! Shares connections between threads, and adapts their number to what the server allows.
 //!
-//! An objection halves the limit. After some *rounds*, each of one accepted message a connection, the pool tries one
-//! more. If the server objects to that one, the pool goes back and waits for more rounds before the next try.
+//! A refusal due to load halves the limit. A *round* is one accepted message for each connection. After some rounds,
+//! the pool adds a connection. If that causes a refusal, it removes it, and waits more rounds before it tries again.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
@@ -60,8 +60,7 @@ impl<C> Pool<C> {
         let mut state = lock(&self.state);
         while state.busy >= state.limit {
             let left = deadline.checked_duration_since(Instant::now())?;
-            let woken = self.changed.wait_timeout(state, left);
-            state = woken.unwrap_or_else(PoisonError::into_inner).0;
+            (state, _) = self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner);
         }
         state.busy += 1;
         let slot = Slot { pool: self, reductions: state.reductions };
@@ -91,10 +90,10 @@ impl<C: Send + 'static> Slot<'_, C> {
         }
     }
 
-    /// Lowers the limit after an objection. Returns false if other connections cannot have caused it.
+    /// Lowers the limit after a refusal. Returns false if other connections cannot have caused it.
     pub fn reduce(self) -> bool {
         let mut state = lock(&self.pool.state);
-        // Messages that were in flight together count as one objection.
+        // Messages that were in flight together count as one refusal.
         if state.reductions != self.reductions {
             return true;
         }

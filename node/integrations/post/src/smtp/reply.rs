@@ -72,14 +72,12 @@ impl Failure {
         }
     }
 
-    /// Describes a negative reply.
     pub fn reply(step: Step, code: u16, text: &str) -> Self {
         let word = text.split_whitespace().next().unwrap_or_default();
         let status = word.strip_prefix("4.").or(word.strip_prefix("5."));
         Self { code: Some(code), status: status.unwrap_or_default().into(), ..Self::new(step, text) }
     }
 
-    /// Describes a step that reached its time limit.
     pub fn timeout(step: Step) -> Self {
         Self { is_timeout: true, ..Self::new(step, "timed out") }
     }

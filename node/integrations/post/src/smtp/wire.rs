@@ -87,11 +87,11 @@ impl Reply {
             }
             let line = String::from_utf8_lossy(line.trim_ascii_end());
             let separator = line.as_bytes().get(3).unwrap_or(&b' ');
-            let code = line.get(..3).and_then(|it| it.parse::<u16>().ok());
-            let code = code.filter(|it| {
-                (200..600).contains(it) && b" -".contains(separator) && *first_code.get_or_insert(*it) == *it
-            });
-            let code = code.ok_or_else(|| io::Error::other("the reply is not valid SMTP"))?;
+            let code = line.get(..3).and_then(|it| it.parse::<u16>().ok()).unwrap_or(0);
+            // All lines of a reply have the same code, and all but the last have a hyphen after it.
+            if !(200..600).contains(&code) || !b" -".contains(separator) || *first_code.get_or_insert(code) != code {
+                return Err(io::Error::other("the reply is not valid SMTP"));
+            }
             lines.push(line.get(4..).unwrap_or_default().to_owned());
             if *separator == b' ' {
                 return Ok(Reply { code, lines });

@@ -2,10 +2,12 @@
 //!
 //! The bill's labels are Chinese. `columns` translates them.
 
-use super::{Context, Format};
+use super::{Context, Format, Total};
 use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Item, Row, RowKind, time};
+
+const YUAN: Unit<'_> = Unit::Major("CNY", 2);
 
 #[derive(Default)]
 pub struct Alipay {
@@ -22,16 +24,8 @@ struct Sum {
 
 impl Format for Alipay {
     fn columns(&self) -> &'static [&'static str] {
-        &[
-            // Alipay's transaction ID, our order number, type, completion time, order amount, amount received, and fee.
-            "支付宝交易号",
-            "商户订单号",
-            "业务类型",
-            "完成时间",
-            "订单金额(元)",
-            "商家实收(元)",
-            "服务费(元)",
-        ]
+        // Alipay's transaction ID, our order number, type, completion time, order amount, amount received, and fee.
+        &["支付宝交易号", "商户订单号", "业务类型", "完成时间", "订单金额(元)", "商家实收(元)", "服务费(元)"]
     }
 
     fn read_metadata(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
@@ -53,9 +47,8 @@ impl Format for Alipay {
                 self.is_complete = true;
                 let Sum { rows, received } = std::mem::take(sum);
                 context.check_totals(&[
-                    // Each check has a name, the stated value, its decimal places, and the value from the rows.
-                    ("the number of rows", between(title, '笔'), 0, rows),
-                    ("the sum", between("共", '元'), 2, received),
+                    Total { name: "the number of rows", stated: between(title, '笔'), decimals: 0, sum: rows },
+                    Total { name: "the sum", stated: between("共", '元'), decimals: 2, sum: received },
                 ])?;
             }
         }
@@ -70,18 +63,18 @@ impl Format for Alipay {
         };
         self.is_complete = false;
         sum.rows += 1;
-        sum.received += i128::from(cells.number("商家实收(元)", Unit::Major("CNY", 2))?);
+        sum.received += i128::from(cells.number("商家实收(元)", YUAN)?);
         let (at_ms, offset_s) = context.parse_time_in(cells.get("完成时间"), &time::BEIJING)?;
         Ok(Row {
             kind,
             reference: super::expand_reference(cells.id("商户订单号")?),
             // The refund's request number, then Alipay's own ID of the transaction.
             refund: cells.optional_id("退款批次号/请求号")?,
-            theirs: cells.optional_id("支付宝交易号")?,
+            provider_id: cells.optional_id("支付宝交易号")?,
             at_ms,
             offset_s,
-            amount: cells.number("订单金额(元)", Unit::Major("CNY", 2))?,
-            fee_milli: -cells.number_or_zero("服务费(元)", Unit::Major("CNY", 2))? * 1000,
+            amount: cells.number("订单金额(元)", YUAN)?,
+            fee_milli: -cells.number_or_zero("服务费(元)", YUAN)? * 1000,
             currency: "CNY".into(),
             ..Row::default()
         })

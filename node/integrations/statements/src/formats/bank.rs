@@ -11,11 +11,11 @@ use std::io::{self, BufRead};
 
 use onsale_units::{Message, message};
 
-use self::balances::Balances;
+use self::balances::{Balances, Stated};
 use self::cells::Reader;
 use self::columns::Field::*;
 use self::columns::{AMOUNTS, DATES};
-use self::header::{Heading, Sample, is_date, is_number, unwrapped};
+use self::header::{Heading, Sample, is_date, is_number, strip_formulas};
 use self::words::is_among;
 use super::Context;
 use crate::statement::{Booking, LINES_MAX, Skip};
@@ -48,7 +48,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     let mut table = Table::new(text, sample.delimiter, sample.width());
     while let Some(record) = table.next_record()? {
         context.line = record.line;
-        let outcome = record.cells.map(unwrapped).map_err(Message::from).and_then(|row| {
+        let outcome = record.cells.map(strip_formulas).map_err(Message::from).and_then(|row| {
             let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
             let outcome = if row.iter().all(String::is_empty) || (is_header && record.line == sample.first_line) {
                 Ok(None)
@@ -131,7 +131,7 @@ impl Bank {
         self.reader.file_currency = currency.or(self.reader.file_currency.take());
     }
 
-    /// Returns why a row is skipped, if it is.
+    /// Reads a row below the header. Returns the reason if it is not a new booking.
     fn read_row(&mut self, row: &[String], context: &mut Context<'_>) -> Result<Option<Skip>, Message> {
         if let Some(reason) = self.read_balance(row, context.line) {
             self.close_booking(context);
@@ -171,7 +171,7 @@ impl Bank {
         let status = self.reader.status(row)?;
         let date = self.reader.get(row, DATES);
         let is_booked = status != "not_booked"
-            && words::status(&words::value(date)) != Some("not_booked")
+            && words::status(&words::fold_value(date)) != Some("not_booked")
             && (!date.is_empty() || self.reader.get(row, &[ValueDate]).is_empty());
         let balance = self.reader.get(row, &[Balance]);
         if !is_booked && (balance.is_empty() || !date.is_empty()) {
@@ -182,14 +182,14 @@ impl Bank {
         self.reader.check(row, amount.as_ref().is_ok_and(|it| *it > 0))?;
         let amount = amount?;
         let account = words::iban(self.reader.get(row, &[Account])).unwrap_or_else(|| self.account.clone());
-        let stated = self.reader.number(balance, &currency).ok().map(|it| (it, line));
+        let stated = self.reader.number(balance, &currency).ok().map(|amount| Stated { amount, line });
         // A card payment can be in the balance before it has a booking date.
         self.balances.add(&account, &currency, amount, stated);
         if !is_booked {
             return Ok(Some(Skip::NotBooked));
         }
         let (at_ms, offset_s) = self.reader.time(row).inspect_err(|_| {
-            // The order of day and month is unknown.
+            // It is a date, so the order of day and month is unknown. Ask staff to map the column.
             if let Some(at) = self.reader.columns.find(&[Date]).filter(|_| is_date(date)) {
                 self.reader.proposal.columns[at].field = None;
             }
@@ -201,7 +201,7 @@ impl Bank {
             id: self.reader.id(row).into(),
             account,
             camt: 0,
-            balance: stated.map(|it| it.0),
+            balance: stated.map(|it| it.amount),
             row: Row {
                 line,
                 kind: if status == "reversed" || (amount > 0 && self.reader.is_labelled_as_return(row)) {
@@ -224,7 +224,7 @@ impl Bank {
     fn read_balance(&mut self, row: &[String], line: u64) -> Option<Skip> {
         let (reader, label) = (&self.reader, self.reader.balance_label(row)?);
         let currency = reader.currency(row).unwrap_or_default();
-        let beside = row.iter().skip_while(|it| words::value(it) != label).nth(1);
+        let beside = row.iter().skip_while(|it| words::fold_value(it) != label).nth(1);
         let amount = (reader.number(reader.get(row, &[Balance]), &currency).ok())
             .or_else(|| reader.amount(row, &currency).ok().filter(|_| !self.amount_text(row).is_empty()))
             .or_else(|| reader.number(beside?, &currency).ok());
@@ -233,7 +233,7 @@ impl Bank {
         {
             // A second one shows that the file has several periods.
             if is_among(&label, labels) && stated.len() < 2 {
-                stated.extend(amount.map(|it| (it, line)));
+                stated.extend(amount.map(|amount| Stated { amount, line }));
             }
         }
         Some(Skip::Balance)
@@ -288,7 +288,7 @@ impl Bank {
         let (columns, proposal) = (&self.reader.columns, &self.reader.proposal);
         let unknown = columns.each(&[Other]).filter(|at| {
             let (column, shown) = (&columns.all[*at], &proposal.columns[*at]);
-            !column.is_mapped && !column.is_party() && shown.field.is_some() && !shown.examples.is_empty()
+            !column.is_mapped && !column.names_person() && shown.field.is_some() && !shown.examples.is_empty()
         });
         let unknown = Vec::from_iter(unknown.map(|at| self.reader.name(at))).join(", ");
         let notes = [

@@ -44,8 +44,8 @@ struct Statement {
     current: Fields,
 }
 
-#[derive(Default)]
 /// The `Ntry` element that is being read.
+#[derive(Default)]
 struct Entry {
     fields: Fields,
     /// The latest transaction. It waits because a lone transaction takes the entry's amount.
@@ -216,7 +216,7 @@ impl Entry {
                     line: context.line,
                     kind: if is_returned { RowKind::Returned } else { RowKind::Bank },
                     reference: reference.into(),
-                    theirs: self.fields.get("AcctSvcrRef").into(),
+                    provider_id: self.fields.get("AcctSvcrRef").into(),
                     hints: hints.trim().into(),
                     at_ms,
                     offset_s,

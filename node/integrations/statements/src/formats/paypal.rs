@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Context, Format};
+use super::{Context, Format, Total};
 use crate::money::Unit;
 use crate::table::Cells;
 use crate::{Item, Row, RowKind, money};
@@ -46,11 +46,13 @@ impl Format for Paypal {
             "SF" if self.has_section_start => {
                 let sums = self.sums.remove(cells.at(1)).unwrap_or_default();
                 let names = ["gross credits", "gross debits", "fee credits", "fee debits"];
-                // After the currency, the footer states these four totals, each with 0 decimals.
-                context.check_totals(&[0, 1, 2, 3].map(|index| (names[index], cells.at(index + 2), 0, sums[index])))?;
+                // The footer states these totals after the currency.
+                let total = |at: usize| Total { name: names[at], stated: cells.at(at + 2), decimals: 0, sum: sums[at] };
+                context.check_totals(&[0, 1, 2, 3].map(total))?;
             }
             "SC" if self.has_section_start => {
-                context.check_totals(&[("the number of rows", cells.at(1), 0, self.rows)])?
+                let total = Total { name: "the number of rows", stated: cells.at(1), decimals: 0, sum: self.rows };
+                context.check_totals(&[total])?
             }
             "FF" => self.is_complete = true,
             "RH" | "FH" | "SF" | "SC" | "RF" | "RC" => {}
@@ -95,7 +97,7 @@ impl Format for Paypal {
         Ok(Row {
             kind,
             reference: cells.id("invoice_id")?,
-            theirs: cells.optional_id("transaction_id")?,
+            provider_id: cells.optional_id("transaction_id")?,
             hints: [cells.get("paypal_reference_id"), cells.get("custom_field")].join(" "),
             at_ms,
             offset_s,

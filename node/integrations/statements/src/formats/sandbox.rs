@@ -34,7 +34,7 @@ impl Format for Sandbox {
             reference: cells.id("payment")?,
             // A refund's ID is `CHARGE/NUMBER`. The charge's ID helps to find the order.
             hints: provider_id.rsplit_once('/').map_or("", |(charge, _)| charge).into(),
-            theirs: provider_id,
+            provider_id,
             at_ms,
             offset_s,
             amount: cells.number("amount", Unit::Minor)?,

@@ -44,10 +44,10 @@ impl Format for Stripe {
 
     fn row(&mut self, cells: Cells<'_>, context: &Context<'_>) -> Result<Row, String> {
         let currency = money::parse_currency(cells.get("currency"))?;
-        let decimals = money::decimals(&currency);
-        let mut amount = cells.number("gross|amount", Unit::Major(&currency, decimals))?;
-        let mut fee = cells.number_or_zero("fee", Unit::Major(&currency, decimals))?;
-        if !cells.get("net").is_empty() && cells.number("net", Unit::Major(&currency, decimals))? != amount - fee {
+        let unit = Unit::Major(&currency, money::decimals(&currency));
+        let mut amount = cells.number("gross|amount", unit)?;
+        let mut fee = cells.number_or_zero("fee", unit)?;
+        if !cells.get("net").is_empty() && cells.number("net", unit)? != amount - fee {
             return Err(format!(
                 "gross less fee is {}, but net is {}",
                 money::format_amount(amount - fee, &currency),
@@ -88,7 +88,7 @@ impl Format for Stripe {
         Ok(Row {
             kind,
             reference: self.reference(cells, context)?,
-            theirs: provider_id,
+            provider_id,
             hints: [cells.get("charge_id"), cells.get("payment_intent_id")].join(" "),
             at_ms,
             offset_s,

@@ -63,8 +63,7 @@ fn is_number(text: &str) -> bool {
 }
 
 fn number(text: &str) -> Result<i64, String> {
-    let value = text.parse().ok().filter(|_| is_number(text));
-    value.ok_or_else(|| format!("{text:?} is not an amount in fen"))
+    text.parse().ok().filter(|_| is_number(text)).ok_or_else(|| format!("{text:?} is not an amount in fen"))
 }
 
 fn row(line: &str) -> Result<Row, String> {
@@ -78,7 +77,7 @@ fn row(line: &str) -> Result<Row, String> {
         Some(_) => number(fields[FEE])?,
     };
     let row = Row {
-        theirs: fields[QUERY_ID].into(),
+        provider_id: fields[QUERY_ID].into(),
         at_ms: sent_at_ms(fields[QUERY_ID], fields[SENT_AT])?,
         offset_s: DAY_OFFSET_S,
         fee_milli: fee * 1000,

@@ -1,6 +1,6 @@
 //! Reads WeChat Pay's trade bill. Refunds have columns of their own, and the last two lines are totals.
 
-use super::{Context, Format};
+use super::{Context, Format, Total};
 use crate::money::Unit;
 use crate::table::{Cells, normalize_column};
 use crate::{Row, RowKind, money, time};
@@ -27,16 +27,8 @@ pub(crate) struct Wechat {
 
 impl Format for Wechat {
     fn columns(&self) -> &'static [&'static str] {
-        &[
-            // Time, WeChat Pay's order ID, our order number, status, currency and fee.
-            "交易时间",
-            "微信订单号",
-            "商户订单号",
-            "交易状态",
-            "货币种类",
-            "手续费",
-            AMOUNT,
-        ]
+        // Time, WeChat Pay's order ID, our order number, status, currency and fee.
+        &["交易时间", "微信订单号", "商户订单号", "交易状态", "货币种类", "手续费", AMOUNT]
     }
 
     fn read_metadata(&mut self, cells: Cells<'_>, context: &mut Context<'_>) -> Result<bool, String> {
@@ -50,13 +42,13 @@ impl Format for Wechat {
             return Ok(false);
         };
         let cells = Cells { header: &header, ..cells };
-        // Each is a name, the stated value, its decimal places, and our own sum. Money is in thousandths of a cent.
-        let mut totals = vec![("the number of rows", cells.at(0), 0, self.rows)];
+        // The sums are in thousandths of a cent.
+        let mut totals = vec![Total { name: "the number of rows", stated: cells.at(0), decimals: 0, sum: self.rows }];
         for ((name, _), sum) in TOTALS.into_iter().zip(self.sums_milli) {
             let stated = cells.get(name);
             // The sum of fees may be rounded to cents.
             if !stated.is_empty() && money::parse(stated, 2) != Ok(money::round(sum)) {
-                totals.push((name, stated, 5, sum));
+                totals.push(Total { name, stated, decimals: 5, sum });
             }
         }
         *self = Self { is_complete: true, ..Self::default() };
@@ -72,6 +64,7 @@ impl Format for Wechat {
         }
         let currency = money::parse_currency(cells.get("货币种类"))?;
         let decimals = money::decimals(&currency);
+        let unit = Unit::Major(&currency, decimals);
         let row = Row {
             reference: super::expand_reference(cells.id("商户订单号")?),
             at_ms,
@@ -83,13 +76,13 @@ impl Format for Wechat {
         match cells.get("交易状态").to_ascii_uppercase().as_str() {
             "SUCCESS" => Ok(Row {
                 kind: RowKind::Charge,
-                theirs: cells.optional_id("微信订单号")?,
-                amount: cells.number(AMOUNT, Unit::Major(&currency, decimals))?,
+                provider_id: cells.optional_id("微信订单号")?,
+                amount: cells.number(AMOUNT, unit)?,
                 ..row
             }),
             "REFUND" | "REVOKED" => {
                 // The requested (or else actual) refund amount, and the refund's status.
-                let amount = cells.number("申请退款金额|退款金额", Unit::Major(&currency, decimals))?;
+                let amount = cells.number("申请退款金额|退款金额", unit)?;
                 let state = cells.get("退款状态").to_ascii_uppercase();
                 let (kind, amount) = match state.as_str() {
                     "SUCCESS" | "PROCESSING" | "" => (RowKind::Refund, -amount),
@@ -99,7 +92,7 @@ impl Format for Wechat {
                     kind,
                     // Our refund number, WeChat Pay's refund ID, and its ID of the original payment.
                     refund: cells.optional_id("商户退款单号")?,
-                    theirs: cells.optional_id("微信退款单号")?,
+                    provider_id: cells.optional_id("微信退款单号")?,
                     hints: cells.optional_id("微信订单号")?,
                     amount,
                     is_pending: state == "PROCESSING",

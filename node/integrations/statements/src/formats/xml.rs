@@ -12,6 +12,7 @@ const DEPTH_MAX: usize = 64;
 /// Paths have no namespaces. The attribute `Ccy` appears as a child element.
 pub fn walk(input: &mut dyn BufRead, mut visit: impl FnMut(&str, &str, u64)) -> io::Result<()> {
     let mut reader = quick_xml::Reader::from_reader(input.take(0));
+    // For each open element: the length of the path before it, and its first line.
     let (mut buffer, mut open) = (Vec::new(), Vec::new());
     let (mut path, mut text, mut line) = (String::new(), String::new(), 1);
     loop {

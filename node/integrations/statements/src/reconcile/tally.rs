@@ -1,7 +1,7 @@
 //! Turns joined rows and their verdicts into differences, counts and sums.
 //!
 //! A *row* is a transaction in a provider's statement, and a `Verdict` is the result of comparing it with our records.
-//! `theirs` is the provider's ID of a transaction. Amounts named `milli` are in thousandths of a minor unit.
+//! Amounts named `milli` are in thousandths of a minor unit.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -70,10 +70,7 @@ impl<'a> Tally<'a> {
         for (day, (count, example)) in take(&mut self.missing_days) {
             let midnight = time::format_time(day * time::DAY_MS);
             let date = midnight.trim_end_matches("T00:00:00Z");
-            let detail = format!(
-                "no statement covers {date} (our transactions: {count}, for example for \
-                 {example:?})"
-            );
+            let detail = format!("no statement covers {date} (our transactions: {count}, for example for {example:?})");
             self.report(Difference::new(DifferenceKind::DayMissing, detail));
         }
         let [fees, payouts] = [self.fees_milli, self.payouts_milli].map(|sums| {
@@ -104,13 +101,13 @@ impl<'a> Tally<'a> {
             Verdict::Tickets((kind, detail)) => self.report(Difference::new(kind, detail).with_ids(reference, "")),
             Verdict::Absent(_, Scope::Outside) => self.summary.outside += 1,
             Verdict::Absent(_, Scope::MissingDay(day)) => {
-                let entry = self.missing_days.entry(day);
-                let (count, _) = entry.or_insert_with(|| (0, reference.clone()));
+                let (count, _) = self.missing_days.entry(day).or_insert_with(|| (0, reference.clone()));
                 *count += 1;
             }
             Verdict::Absent(ours, Scope::Covered) => {
                 let detail = format!("no statement has our {} (valid tickets: {})", ours.describe(), order.tickets);
-                let difference = Difference::new(DifferenceKind::WithUsOnly, detail).with_ids(reference, &ours.theirs);
+                let difference =
+                    Difference::new(DifferenceKind::WithUsOnly, detail).with_ids(reference, &ours.provider_id);
                 let day = time::local_day(ours.at_ms, coverage.offset_s);
                 self.defer((day, ours.amount, ours.currency.clone()), difference);
             }
@@ -149,7 +146,7 @@ impl<'a> Tally<'a> {
 
     fn row_difference(&self, reference: &str, entry: &Entry, (kind, detail): Finding) -> Difference {
         Difference::new(kind, detail)
-            .with_ids(reference, &entry.row.theirs)
+            .with_ids(reference, &entry.row.provider_id)
             .with_location(&self.files[entry.file], entry.row.line)
     }
 

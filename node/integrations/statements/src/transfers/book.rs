@@ -1,7 +1,9 @@
-//! Drafts changes to a bank book: from a `statement`, or by `staff`. The caller writes them.
+//! Drafts changes to an organiser's *bank book*: the bookings on its accounts that concern tickets. They come from an
+//! uploaded `statement` or from `staff`, and the caller writes them.
 //!
-//! An order can count money that no statement in the book has shown: staff entered it, or it was recorded before the
-//! book existed. The bank's booking takes over the name of such an *unconfirmed* entry, and so does not count again.
+//! A booking pays for orders through its *shares*. An order's event records each share as an *entry* with a unique
+//! name, so that it counts once. An entry is *unconfirmed* if no statement in the book shows it: staff entered it, or
+//! it predates the book. The bank's booking then takes over the entry's name instead of paying a second time.
 
 mod identity;
 mod staff;
@@ -16,6 +18,7 @@ use onsale_domain::payments::slow::transfer::Transfer;
 use onsale_domain::reconciliation::bank::{Booking, EventOrder, Excerpt, Key, Share, Status};
 
 pub use self::staff::{Decision, ManualEntry};
+use super::lines::Part;
 use super::{MANUAL_PREFIX, date_of, day_of_name, days_of};
 
 /// The booking date, the value date and the day on which staff see the money can be this many days apart.
@@ -30,25 +33,24 @@ pub type Transfers = BTreeMap<EventOrder, Transfer>;
 pub struct Draft<'a> {
     transfers: &'a Transfers,
     bookings: HashMap<u32, Arc<Booking>>,
-    /// A booking stays under its former keys too.
+    /// Booking numbers by the digest of a `Key`. A booking stays under its former keys too.
     by_key: HashMap<u64, BTreeSet<u32>>,
-    with_shares: HashMap<EventOrder, BTreeSet<u32>>,
+    by_order: HashMap<EventOrder, BTreeSet<u32>>,
     changed: BTreeSet<u32>,
-    count: u32,
+    next_number: u32,
 }
 
 struct Unconfirmed {
     share: Share,
     day: i64,
-    /// Its manual entry in the book.
-    booking: Option<u32>,
+    manual_booking: Option<u32>,
 }
 
 pub fn is_manual(name: &str) -> bool {
     name.starts_with(MANUAL_PREFIX)
 }
 
-pub(super) fn lacks(booking: &Booking, order: EventOrder) -> bool {
+pub fn lacks_share(booking: &Booking, order: EventOrder) -> bool {
     booking.shares.iter().all(|it| it.order != order)
 }
 
@@ -62,9 +64,9 @@ impl<'a> Draft<'a> {
             transfers,
             bookings: HashMap::new(),
             by_key: HashMap::new(),
-            with_shares: HashMap::new(),
+            by_order: HashMap::new(),
             changed: BTreeSet::new(),
-            count: excerpt.count,
+            next_number: excerpt.count,
         };
         for booking in excerpt.bookings {
             draft.put(booking);
@@ -82,7 +84,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Returns the amount of a manual entry that a booking may repeat.
-    pub(crate) fn manual_amount(&self, booking: &Booking) -> Option<i64> {
+    pub fn manual_amount(&self, booking: &Booking) -> Option<i64> {
         let mut entries = booking.orders.iter().flat_map(|it| self.unconfirmed(*it, booking.money));
         entries.find(|it| is_manual(&it.share.name)).map(|it| it.share.amount)
     }
@@ -92,14 +94,14 @@ impl<'a> Draft<'a> {
             self.by_key.entry(key).or_default().insert(booking.number);
         }
         for share in &booking.shares {
-            self.with_shares.entry(share.order).or_default().insert(booking.number);
+            self.by_order.entry(share.order).or_default().insert(booking.number);
         }
         self.bookings.insert(booking.number, booking);
     }
 
     fn add(&mut self, mut booking: Booking) -> u32 {
-        let number = self.count;
-        self.count += 1;
+        let number = self.next_number;
+        self.next_number += 1;
         booking.number = number;
         booking.id = xxhash_rust::xxh3::xxh3_128(&booking.to_bytes());
         self.changed.insert(number);
@@ -126,7 +128,7 @@ impl<'a> Draft<'a> {
     }
 
     fn shares(&self, order: EventOrder) -> impl Iterator<Item = (&Booking, &Share)> {
-        let bookings = self.with_shares.get(&order).into_iter().flatten().map(|it| self.get(*it));
+        let bookings = self.by_order.get(&order).into_iter().flatten().map(|number| self.get(*number));
         let all = bookings.flat_map(|booking| booking.shares.iter().map(move |share| (booking, share)));
         all.filter(move |(_, share)| share.order == order)
     }
@@ -135,7 +137,7 @@ impl<'a> Draft<'a> {
         self.transfers.get(&order).is_some_and(|it| it.has(name))
     }
 
-    /// Returns the event's entries in this currency and direction that the book lacks.
+    /// Returns the event's entries, with the currency and sign of `like`, that the book lacks.
     fn only_in_event(&self, order: EventOrder, like: Money) -> impl Iterator<Item = &(String, Money)> {
         let entries = self.transfers.get(&order).into_iter().flat_map(|it| &it.entries);
         entries.filter(move |(name, money)| {
@@ -148,27 +150,30 @@ impl<'a> Draft<'a> {
         if like.amount < 0 {
             return Vec::new();
         }
-        let manual = self.shares(order).filter(|(it, _)| it.sources.is_empty() && it.money.currency == like.currency);
-        let manual =
-            manual.map(|(it, share)| Unconfirmed { share: share.clone(), day: it.day, booking: Some(it.number) });
-        let earlier = self.only_in_event(order, like).map(|(name, money)| Unconfirmed {
-            share: Share { order, name: name.clone(), amount: money.amount },
-            day: day_of_name(name).map_or(0, days_of),
-            booking: None,
-        });
-        earlier.chain(manual).collect()
+        let mut entries = Vec::new();
+        for (name, money) in self.only_in_event(order, like) {
+            let share = Share { order, name: name.clone(), amount: money.amount };
+            entries.push(Unconfirmed { share, day: day_of_name(name).map_or(0, days_of), manual_booking: None });
+        }
+        for (&Booking { day, money, number, ref sources, .. }, share) in self.shares(order) {
+            if sources.is_empty() && money.currency == like.currency {
+                entries.push(Unconfirmed { share: share.clone(), day, manual_booking: Some(number) });
+            }
+        }
+        entries
     }
 
-    /// Gives a booking an unconfirmed entry of its day, or a manual one up to `days` away. Returns whether there is one.
-    fn confirm(&mut self, number: u32, (order, amount): (EventOrder, i64), days: u64) -> bool {
+    /// Lets a booking take over an unconfirmed entry of its day, or a manual one nearby. Returns whether there is one.
+    fn confirm(&mut self, number: u32, Part { order, amount }: Part, days_apart_max: u64) -> bool {
         let Booking { day, money, .. } = *self.get(number);
-        let entries = self.unconfirmed(order, money).into_iter().filter(|it| {
-            it.share.amount == amount && (it.day == day || is_manual(&it.share.name) && it.day.abs_diff(day) <= days)
+        let entries = self.unconfirmed(order, money).into_iter().filter(|entry| {
+            let days_allowed = if is_manual(&entry.share.name) { days_apart_max } else { 0 };
+            entry.share.amount == amount && entry.day.abs_diff(day) <= days_allowed
         });
         let Some(entry) = entries.min_by_key(|it| it.day.abs_diff(day)) else {
             return false;
         };
-        if let Some(manual) = entry.booking {
+        if let Some(manual) = entry.manual_booking {
             self.close(manual, Status::Replaced);
         }
         self.add_share(number, entry.share);
@@ -180,39 +185,39 @@ impl<'a> Draft<'a> {
     }
 
     fn add_share(&mut self, number: u32, share: Share) {
-        self.change(number, |it| {
-            it.shares.push(share);
-            if it.unassigned() == 0 {
-                it.status = Status::Recorded;
+        self.change(number, |booking| {
+            booking.shares.push(share);
+            if booking.unassigned() == 0 {
+                booking.status = Status::Recorded;
             }
         });
     }
 
-    /// Counts money under a new name. Two credits of 50 euros on one day are `2026-09-01/5000EUR/1` and `…/2`.
-    fn count(&mut self, number: u32, (order, amount): (EventOrder, i64)) {
+    /// Adds a share with a new name. Two credits of 50 euros on one day are `2026-09-01/5000EUR/1` and `…/2`.
+    fn assign(&mut self, number: u32, Part { order, amount }: Part) {
         let Booking { day, money, .. } = *self.get(number);
         let mut names = (1..u32::MAX).map(|rank| format!("{}/{amount}{}/{rank}", date_of(day), money.currency()));
         let is_unused =
-            |name: &String| !self.is_in_event(order, name) && self.shares(order).all(|it| it.1.name != *name);
+            |name: &String| !self.is_in_event(order, name) && self.shares(order).all(|(_, share)| share.name != *name);
         let name = names.find(is_unused).unwrap_or_default();
         self.add_share(number, Share { order, name, amount });
     }
 
-    /// Explains a whole debit by refunds that staff have recorded. Returns false if other debits account for them.
-    fn match_refunds(&mut self, number: u32, parts: &[(EventOrder, i64)]) -> bool {
+    /// Matches a whole debit with refunds that staff have recorded. Returns false if other debits account for them.
+    fn match_refunds(&mut self, number: u32, parts: &[Part]) -> bool {
         let money = self.get(number).money;
-        let is_covered = |&(order, amount): &(EventOrder, i64)| {
-            let recorded: i64 = self.only_in_event(order, money).map(|it| it.1.amount).sum();
+        let is_covered = |&Part { order, amount }: &Part| {
+            // Refunds and debits are negative.
+            let refunded: i64 = self.only_in_event(order, money).map(|(_, refund)| refund.amount).sum();
             let matched =
                 self.shares(order).filter(|(it, _)| it.status == Status::Refund && it.money.currency == money.currency);
-            recorded <= matched.map(|it| it.1.amount).sum::<i64>() + amount
+            refunded <= matched.map(|(_, share)| share.amount).sum::<i64>() + amount
         };
-        if money.amount > 0 || parts.iter().map(|it| it.1).sum::<i64>() != money.amount || !parts.iter().all(is_covered)
-        {
+        if money.amount > 0 || Part::sum(parts) != money.amount || !parts.iter().all(is_covered) {
             return false;
         }
         for part in parts {
-            self.count(number, *part);
+            self.assign(number, *part);
         }
         self.change(number, |it| it.status = Status::Refund);
         true

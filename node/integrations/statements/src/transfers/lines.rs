@@ -1,4 +1,5 @@
-//! Finds the orders that each line of a statement names, without regard to what is already recorded.
+//! Turns each line of a bank statement into a new booking, and finds the orders whose references its text quotes.
+//! `book` then compares the lines with what is already recorded.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -23,9 +24,21 @@ pub struct Line {
     /// The line as a new booking, without shares. It is open unless it certainly pays for its `parts`.
     pub booking: Booking,
     /// How its amount divides between orders, if that is clear.
-    pub parts: Vec<(EventOrder, i64)>,
+    pub parts: Vec<Part>,
     /// A debit without a sign that it concerns tickets.
     pub(super) is_expense: bool,
+}
+
+#[derive(Clone, Copy)]
+pub struct Part {
+    pub order: EventOrder,
+    pub amount: i64,
+}
+
+impl Part {
+    pub(super) fn sum(parts: &[Part]) -> i64 {
+        parts.iter().map(|it| it.amount).sum()
+    }
 }
 
 impl Line {
@@ -37,14 +50,16 @@ impl Line {
     pub(super) fn reversal(&self) -> Option<Booking> {
         let is_marked = self.row.kind == RowKind::Returned && self.row.amount > 0 && !is_camt(self.source());
         let mut debit = is_marked.then(|| self.booking.clone())?;
-        (debit.money.amount, debit.sources[0].row) = (-self.row.amount, !self.source().row);
+        debit.money.amount = -self.row.amount;
+        // The inverted digest gives the debit a row of its own.
+        debit.sources[0].row = !self.source().row;
         Some(debit)
     }
 
     /// Returns whether it names orders, but none of this event.
     pub fn is_for_other_events(&self, event: SaleId) -> bool {
         let orders = &self.booking.orders;
-        !orders.is_empty() && orders.iter().all(|it| it.0 != event)
+        !orders.is_empty() && orders.iter().all(|(sale, _)| *sale != event)
     }
 }
 
@@ -55,7 +70,7 @@ pub fn keys(lines: &[Line]) -> BTreeSet<u64> {
         let Booking { day, money, .. } = line.booking;
         let mut own = line.booking.keys();
         if line.booking.orders.is_empty() {
-            own.insert(Key::Text { day: swapped(day), money, text: line.source().text }.digest());
+            own.insert(Key::Text { day: swap_day_month(day), money, text: line.source().text }.digest());
         } else {
             // Thousands of orders can have the same price.
             own.remove(&Key::Day { day, money }.digest());
@@ -72,7 +87,7 @@ pub(super) fn is_camt(source: &Source) -> bool {
 }
 
 /// Swaps the day and the month, if that gives a date.
-pub(super) fn swapped(day: i64) -> i64 {
+pub(super) fn swap_day_month(day: i64) -> i64 {
     let date = date_of(day);
     jiff::civil::Date::new(date.year(), date.day(), date.month()).map_or(day, days_of)
 }
@@ -80,10 +95,10 @@ pub(super) fn swapped(day: i64) -> i64 {
 /// Returns the lines by day. Within a day, credits come first, so that a reversal follows its credit.
 pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<Line> {
     let index = Index::new(transfers.values().map(|it| it.reference.as_str()));
-    let all = Vec::from_iter(transfers.keys().copied());
+    let all_orders = Vec::from_iter(transfers.keys().copied());
     let mapping = statement.reading.mapping.as_ref();
     let layout = mapping.map(|it| xxh3_64(it.layout.as_bytes()));
-    let (file, mut ranks) = (xxh3_64(file), HashMap::<u64, u64>::new());
+    let (file_digest, mut ranks) = (xxh3_64(file), HashMap::<u64, u64>::new());
     let mut lines = Vec::new();
     for entry in &statement.bookings {
         let (row, text) = (&entry.row, Text::from_row(&entry.row));
@@ -94,17 +109,17 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
         let folded = fold(&row.hints);
         let word_bit = |word| 1_u64 << (xxh3_64(fold(word).as_bytes()) % 64);
         // The time of day and the balance tell equal rows of a table apart.
-        let time = (row.at_ms as i64 + i64::from(row.offset_s) * 1_000) % 86_400_000;
-        let seed = layout.map_or(0, |_| (time << 32) ^ entry.balance.unwrap_or(0));
+        let time_of_day_ms = (row.at_ms as i64 + i64::from(row.offset_s) * 1_000) % 86_400_000;
+        let seed = layout.map_or(0, |_| (time_of_day_ms << 32) ^ entry.balance.unwrap_or(0));
         let source = Source {
             layout: layout.unwrap_or(entry.camt.into()),
-            row: xxh3_64_with_seed(&position.to_le_bytes(), file),
+            row: xxh3_64_with_seed(&position.to_le_bytes(), file_digest),
             bank_id: format!("{:.100}", entry.id),
             text: xxh3_64_with_seed(folded.as_bytes(), seed as u64) as u32,
             words: row.hints.split_whitespace().fold(0, |bits, word| bits | word_bit(word)),
         };
         let (exact, similar) = index.find(&text);
-        let [exact, similar] = [exact, similar].map(|found| Vec::from_iter(found.into_iter().map(|at| all[at])));
+        let [exact, similar] = [exact, similar].map(|found| Vec::from_iter(found.into_iter().map(|at| all_orders[at])));
         let (parts, mut reason) = divide(row, &text, &exact, &similar, transfers);
         if row.kind == RowKind::Returned {
             reason = Some(Reason::Returned);
@@ -131,30 +146,31 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
     lines
 }
 
-/// Divides a line between the orders whose references it has exactly, or with a typo. Also returns any doubt.
+/// Divides a line between the orders that it quotes exactly or with a typo. Also returns why staff must check it.
 fn divide(
     row: &Row,
     text: &Text,
     exact: &[EventOrder],
     similar: &[EventOrder],
     transfers: &Transfers,
-) -> (Vec<(EventOrder, i64)>, Option<Reason>) {
+) -> (Vec<Part>, Option<Reason>) {
     let named = || exact.iter().map(|it| &transfers[it]);
     let equals_total = named().all(|it| it.price.currency() == row.currency)
         && named().map(|it| i128::from(it.price.amount)).sum::<i128>() == i128::from(row.amount).abs();
     let has_others = !similar.is_empty() || text.references().any(|other| named().all(|it| it.reference != other));
     match (exact, similar) {
         ([], []) => (Vec::new(), Some(Reason::NoMatch)),
-        ([], &[order]) => (vec![(order, row.amount)], Some(Reason::Similar)),
+        ([], &[order]) => (vec![Part { order, amount: row.amount }], Some(Reason::Similar)),
         _ if has_others => (Vec::new(), Some(Reason::Ambiguous)),
         _ if equals_total => {
-            let part = |order: &EventOrder| (*order, transfers[order].price.amount * row.amount.signum());
+            let part =
+                |&order: &EventOrder| Part { order, amount: transfers[&order].price.amount * row.amount.signum() };
             (exact.iter().map(part).collect(), None)
         }
         (&[order], _) => {
             // If the payer shortens references, the excess may be for an order that was not recognised.
             let is_doubtful = row.amount > transfers[&order].price.amount && text.references().next().is_none();
-            (vec![(order, row.amount)], is_doubtful.then_some(Reason::Similar))
+            (vec![Part { order, amount: row.amount }], is_doubtful.then_some(Reason::Similar))
         }
         _ => (Vec::new(), Some(Reason::Ambiguous)),
     }

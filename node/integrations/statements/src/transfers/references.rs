@@ -29,16 +29,17 @@ impl Text {
     /// Returns the complete references with valid ISO 11649 check digits, whichever event they belong to.
     pub fn references(&self) -> impl Iterator<Item = &str> {
         let starts = self.0.match_indices("RF");
-        starts.filter_map(|(at, _)| self.0.get(at..at + PREFIX_LEN + BODY_LEN)).filter(|candidate| {
-            // As for an IBAN: move the prefix to the end, and write A to Z as 10 to 35. The resulting number modulo
-            // 97 must be 1.
-            let (prefix, body) = candidate.split_at(PREFIX_LEN);
-            let rotated = body.chars().chain(prefix.chars());
-            let values = rotated.filter_map(|it| it.to_digit(36));
-            let remainder = values.fold(0, |rest, value| (rest * if value < 10 { 10 } else { 100 } + value) % 97);
-            prefix[2..].parse::<u8>().is_ok() && remainder == 1
-        })
+        starts
+            .filter_map(|(at, _)| self.0.get(at..at + PREFIX_LEN + BODY_LEN))
+            .filter(|candidate| candidate[2..PREFIX_LEN].parse::<u8>().is_ok() && has_check_digits(candidate))
     }
+}
+
+/// Checks an IBAN or a reference: with its prefix moved to the end, and A to Z as 10 to 35, it must be 1 modulo 97.
+pub(crate) fn has_check_digits(code: &str) -> bool {
+    let digits = code.chars().skip(PREFIX_LEN).chain(code.chars().take(PREFIX_LEN));
+    let append = |remainder: u32, value: u32| (remainder * if value < 10 { 10 } else { 100 } + value) % 97;
+    digits.map(|it| it.to_digit(36)).try_fold(0, |remainder, value| Some(append(remainder, value?))) == Some(1)
 }
 
 impl<'a> Index<'a> {

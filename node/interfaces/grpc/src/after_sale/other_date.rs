@@ -1,5 +1,5 @@
-//! `QuoteDateExchange` and `ExchangeDate`. This node reads both events and hands the quoted exchange to the new one. The
-//! events check it again, and complete it without this node.
+//! `QuoteDateExchange` and `ExchangeDate`: exchanges tickets of one event for a hold in another. This node reads both
+//! events and hands the quoted exchange to the new one. The events check it again, and complete it without this node.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,17 +26,17 @@ use tonic::{Request, Status};
 use crate::call::{Call, RequestHead};
 use crate::payment_page::Page;
 use crate::payments::Payments;
-use crate::privacy::seal_person;
+use crate::privacy::seal_optional;
 use crate::sales::{id_or_key, parse_id};
 use crate::status::refused;
-use crate::{CallCategory, Port, reads, status};
+use crate::{CallCategory, Port, reads, references, status};
 
 /// The holders have to fit into one command.
 const TICKETS_MAX: usize = 50;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The validated subject of a call.
-struct Subject<'a> {
+/// The old tickets and the new hold that a call names, after validation.
+struct ExchangeCall<'a> {
     port: &'a Port,
     deadline: Instant,
     partner: PartnerId,
@@ -47,59 +47,61 @@ struct Subject<'a> {
     hold: HoldId,
 }
 
-pub(super) async fn quote(
+pub(crate) async fn quote(
     port: &Port,
     request: Request<pb::QuoteDateExchangeRequest>,
 ) -> Result<pb::QuoteDateExchangeResponse, Status> {
     let message = request.get_ref();
     let hold = HoldId(parse_id("hold_id", &message.hold_id)?);
-    let subject = Subject::new(port, &request, message.tickets.as_ref(), SaleId(message.event_id), hold)?;
-    let (_, CounterQuote { due, credit, refund, kept, .. }, _) = subject.quote(OrderId(0)).await?;
+    let validated = ExchangeCall::new(port, &request, message.tickets.as_ref(), SaleId(message.event_id), hold)?;
+    let (_, CounterQuote { due, credit, refund, kept, .. }, _) = validated.quote(OrderId(0)).await?;
     Ok(pb::QuoteDateExchangeResponse { due, credit, refund, kept })
 }
 
-pub(super) async fn exchange(
+pub(crate) async fn exchange(
     port: &Port,
-    request: Request<pb::ExchangeDateRequest>,
+    mut request: Request<pb::ExchangeDateRequest>,
 ) -> Result<pb::ExchangeDateResponse, Status> {
+    references::accept(port, &mut request).await?;
     let (partners, message) = (port.partners()?, request.get_ref());
-    let mut new = message.order.clone().unwrap_or_default();
-    let hold = HoldId(parse_id("order.hold_id", &new.hold_id)?);
-    parse_id("order.idempotency_key", &new.idempotency_key)?;
-    let order_id = id_or_key(new.order_id.clone(), new.idempotency_key.clone());
+    let mut new_order = message.order.clone().unwrap_or_default();
+    let hold = HoldId(parse_id("order.hold_id", &new_order.hold_id)?);
+    parse_id("order.idempotency_key", &new_order.idempotency_key)?;
+    let order_id = id_or_key(new_order.order_id.clone(), new_order.idempotency_key.clone());
     let order = OrderId(parse_id("order.order_id", &order_id)?);
-    let subject = Subject::new(port, &request, message.tickets.as_ref(), SaleId(new.event_id), hold)?;
+    let validated = ExchangeCall::new(port, &request, message.tickets.as_ref(), SaleId(new_order.event_id), hold)?;
     // The page's options matter only if something is due.
-    let page = Page::new(&mut new, partners).map_err(status::bad_request);
-    let call = Call::new(&request).checking(new.contact.as_deref(), "");
+    let page = Page::new(&mut new_order, partners).map_err(status::bad_request);
+    let call = Call::new(&request).checking(new_order.contact.as_deref(), "");
 
-    let query = GetProgress { order, hold: subject.hold, partner: subject.partner };
+    let query = GetProgress { order, hold: validated.hold, partner: validated.partner };
     // If this is a retry, its start fails or changes nothing, and the earlier attempt has the outcome.
     let started = async {
-        let (exchange, quote, old) = subject.quote(order).await?;
+        let (exchange, quote, old) = validated.quote(order).await?;
         check_amounts(message, quote).map_err(refused)?;
         if quote.due > 0 {
             page.as_ref().map_err(Status::clone)?.check_available()?;
         }
-        subject.start(&call, &new, exchange, old).await
+        validated.start(&call, &new_order, exchange, old).await
     };
     let started = started.await;
+    // Poll the new event until the exchange is complete, refused, or waiting for its payment.
     let payment = loop {
-        match subject.read(subject.new_event, query).await {
+        match validated.read(validated.new_event, query).await {
             Ok(Some(Progress::Done)) => break None,
             Ok(Some(Progress::Refused { why })) => return Err(refused(why)),
             Ok(Some(Progress::HasPayment)) => {
-                let read =
-                    call.new_request(pb::GetPaymentRequest { event_id: new.event_id, order_id: order_id.clone() });
+                let read = call
+                    .new_request(pb::GetPaymentRequest { event_id: new_order.event_id, order_id: order_id.clone() });
                 let response = Payments::new(port.clone()).get_payment(read).boxed().await;
                 let payment = response.map_err(|_| status::unknown_outcome())?.payment.unwrap_or_default();
                 let page = page?;
-                if payment.provider != new.provider {
+                if payment.provider != new_order.provider {
                     return Err(refused(Rejection::KeyReused));
                 }
                 break Some(page.open(partners, payment).await?);
             }
-            Ok(Some(Progress::Deciding)) if Instant::now() + POLL_INTERVAL < subject.deadline => {
+            Ok(Some(Progress::Deciding)) if Instant::now() + POLL_INTERVAL < validated.deadline => {
                 tokio::time::sleep(POLL_INTERVAL).await
             }
             Ok(None) => return Err(started.err().unwrap_or_else(status::unknown_outcome)),
@@ -119,14 +121,14 @@ fn check_amounts(message: &pb::ExchangeDateRequest, quote: CounterQuote) -> Resu
     }
 }
 
-impl<'a> Subject<'a> {
+impl<'a> ExchangeCall<'a> {
     fn new(
         port: &'a Port,
         request: &dyn RequestHead,
         tickets: Option<&pb::OldTickets>,
         new_event: SaleId,
         hold: HoldId,
-    ) -> Result<Subject<'a>, Status> {
+    ) -> Result<ExchangeCall<'a>, Status> {
         let (reader, deadline) = reads::admit(port, CallCategory::Selling, request)?;
         let tickets = tickets.ok_or_else(|| status::bad_field("tickets", "is missing"))?;
         let old_event = SaleId(tickets.event_id);
@@ -140,7 +142,7 @@ impl<'a> Subject<'a> {
         } else if old.test_mode != new.test_mode {
             violations.add("tickets.event_id", "test tickets and real tickets cannot be exchanged for each other");
         }
-        let subject = Subject {
+        let validated = ExchangeCall {
             port,
             deadline,
             partner: reader.partner,
@@ -150,7 +152,7 @@ impl<'a> Subject<'a> {
             new_event,
             hold,
         };
-        violations.finish(subject).map_err(status::bad_request)
+        violations.finish(validated).map_err(status::bad_request)
     }
 
     async fn read<Q: EventQuery>(&self, event: SaleId, query: Q) -> Result<Q::Output, Status> {
@@ -159,6 +161,7 @@ impl<'a> Subject<'a> {
         result.map_err(|reason| status::failed(reason, 0))?.map_err(refused)
     }
 
+    /// Reads the old tickets, the cost of the new hold, and what the old event credits towards that cost.
     async fn quote(&self, new_order: OrderId) -> Result<(Exchange, CounterQuote, OldTickets), Status> {
         let (order, hold, partner) = (self.order, self.hold, self.partner);
         let query = GetOldTickets { order, places: self.places.clone(), partner };
@@ -182,41 +185,35 @@ impl<'a> Subject<'a> {
     async fn start(
         &self,
         call: &Call,
-        new: &pb::StartPaymentRequest,
+        new_order: &pb::StartPaymentRequest,
         exchange: Exchange,
         old: OldTickets,
     ) -> Result<(), Status> {
         let mut violations = Violations::default();
-        if !new.holders.is_empty() || new.group_number > 0 {
+        if !new_order.holders.is_empty() || new_order.group_number > 0 {
             violations.add("order", "cannot have holders or a group_number, because an exchange keeps the old ones");
         }
-        let given = new.contact.as_deref().map(|it| violations.contact("order.contact", it));
+        let new_contact = new_order.contact.as_deref().map(|it| violations.contact("order.contact", it));
         violations.finish(()).map_err(status::bad_request)?;
-        let decryptor = Decryptor::unmasked(self.port.router().master_file(), self.old_event.0);
+        let decryptor = Decryptor::unmasked(self.port.router().master_file(), self.old_event);
         let mut people = Vec::new();
         for envelope in old.holders.iter().chain([&old.contact]) {
             let person = envelope.as_ref().map(|it| decryptor.decrypt(Some(it)));
             people.push(person.transpose().map_err(refused)?);
         }
-        if given.is_some() {
-            people.pop();
-            people.push(given);
-        }
+        let old_contact = people.pop().flatten();
         let mut holders = Vec::new();
-        for person in people {
-            holders.push(match person {
-                Some(person) => Some(seal_person(self.port, call, new.event_id, &person).await?),
-                None => None,
-            });
+        for holder in people {
+            holders.push(seal_optional(self.port, call, self.new_event, holder.as_ref()).await?);
         }
-        let contact = holders.pop().flatten();
+        let contact = seal_optional(self.port, call, self.new_event, new_contact.or(old_contact).as_ref()).await?;
         let buyer = contact.as_ref().map(|it| (self.hold, (&it.tags).into()));
         let command = EncryptedCommand {
-            event_id: new.event_id,
+            event_id: self.new_event,
             key: None,
             service: Service::RequestExchange {
                 exchange: Arc::new(exchange),
-                provider: ShortString::new(&new.provider).unwrap_or_default(),
+                provider: ShortString::new(&new_order.provider).unwrap_or_default(),
                 contact,
                 check: call.buyer_check,
                 email_changes: old.email_changes,

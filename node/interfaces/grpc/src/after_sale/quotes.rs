@@ -12,8 +12,8 @@ use onsale_domain::Sale;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::make_deal_request::Deal as Made;
-use onsale_proto::channel::v1::quote_deal_request::Deal as Quoted;
+use onsale_proto::channel::v1::make_deal_request::Deal as OrderedDeal;
+use onsale_proto::channel::v1::quote_deal_request::Deal as QuotedDeal;
 use tonic::{Request, Status};
 
 use crate::orders::with_premium;
@@ -21,7 +21,7 @@ use crate::reads::{self, Consistency, Location};
 use crate::{CallCategory, Port, gift_cards, peer, status};
 
 /// Quotes a deal on the event's leader. A code that is none of the event's vouchers may be a gift card.
-pub(super) async fn deal_or_gift_card(
+pub(crate) async fn deal_or_gift_card(
     port: &Port,
     request: Request<pb::QuoteDealRequest>,
 ) -> Result<pb::QuoteDealResponse, Status> {
@@ -36,7 +36,7 @@ pub(super) async fn deal_or_gift_card(
     let copy = message.clone();
     let read = replica.read_now(move |sale, now_ms| deal(sale, copy, reader, now_ms));
     let result = reads::await_local(deadline, read).await?;
-    if let (Some(Quoted::Voucher(code)), Err(error)) = (&message.deal, &result)
+    if let (Some(QuotedDeal::Voucher(code)), Err(error)) = (&message.deal, &result)
         && is_rejected_with(error, Rejection::UnknownVoucher)
         && let Some((_, card)) = gift_cards::find(port, event, code).await
     {
@@ -56,14 +56,15 @@ fn deal(
     let to_status = |reason| status::rejected(reason, now_ms);
     // Convert to the form of `MakeDeal`, so that both calls share their validation.
     let requested = message.deal.map(|deal| match deal {
-        Quoted::Exchange(exchange) => Made::Exchange(exchange),
-        Quoted::Voucher(code) => Made::Voucher(code),
-        Quoted::Resale(resale) => Made::Resale(resale),
+        QuotedDeal::Exchange(exchange) => OrderedDeal::Exchange(exchange),
+        QuotedDeal::Voucher(code) => OrderedDeal::Voucher(code),
+        QuotedDeal::Resale(resale) => OrderedDeal::Resale(resale),
     });
     let mut violations = Violations::default();
-    let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), message.event_id, "hold_id", &message.hold_id);
+    let event_id = SaleId(message.event_id);
+    let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), event_id, "hold_id", &message.hold_id);
     let mut voucher_balance = 0;
-    if let Some(Made::Voucher(code)) = &requested {
+    if let Some(OrderedDeal::Voucher(code)) = &requested {
         let key = voucher::key_in(sale, code);
         let balance = sale.voucher(key).map(|balance| balance - sale.reserved_of_voucher(key));
         let balance = balance.filter(|balance| *balance > 0);

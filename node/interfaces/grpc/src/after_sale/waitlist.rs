@@ -1,6 +1,6 @@
-//! Reads and changes a party's place on the waiting list.
+//! `GetWaitlistPlace` and `ChangeWaitlistPlace`. A party on the waiting list is identified by a hold ID.
 
-use onsale_core::ids::HoldId;
+use onsale_core::ids::{HoldId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
@@ -40,11 +40,12 @@ pub(super) fn change(message: &pb::ChangeWaitlistPlaceRequest) -> Result<Encrypt
     let tickets = violations.byte("party_size", message.party_size);
     let new_hold =
         (!message.new_hold_id.is_empty()).then(|| HoldId(violations.uuid("new_hold_id", &message.new_hold_id)));
-    if u8::from(message.party_size > 0) + u8::from(message.leave) + u8::from(new_hold.is_some()) != 1 {
+    let changes = u8::from(message.party_size > 0) + u8::from(message.leave) + u8::from(new_hold.is_some());
+    if changes != 1 {
         violations.add("party_size", "set exactly one of party_size, leave and new_hold_id");
     }
     let command = EncryptedCommand {
-        event_id: message.event_id,
+        event_id: SaleId(message.event_id),
         key: None,
         service: Service::ChangeWaitlistPlace { hold, tickets, new_hold },
     };

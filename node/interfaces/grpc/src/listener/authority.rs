@@ -25,6 +25,7 @@ pub(crate) struct AuthorityFilter {
     expected: Expected,
     /// Whether the current field is the authority, as far as its name has been read.
     is_authority: bool,
+    /// Whether an authority had several addresses.
     has_seen_list: bool,
 }
 
@@ -33,20 +34,21 @@ pub(crate) struct AuthorityFilter {
 enum Expected {
     #[default]
     Field,
-    Length(Part),
+    Length(FieldPart),
+    /// A further byte of an integer, with seven bits of its value.
     Digits {
         of: Integer,
         sum: u64,
         shift: u32,
     },
     Text {
-        of: Part,
+        of: FieldPart,
         left: u64,
     },
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Part {
+enum FieldPart {
     Name,
     Value,
 }
@@ -56,7 +58,7 @@ enum Integer {
     /// The index of a whole field, or a new size of the table.
     Standalone,
     NameIndex,
-    Length(Part),
+    Length(FieldPart),
 }
 
 impl AuthorityFilter {
@@ -79,7 +81,7 @@ impl AuthorityFilter {
             let has_fields = matches!(kind, HEADERS | CONTINUATION);
             if has_fields {
                 for byte in &mut bytes[..count] {
-                    self.expected = self.step(byte);
+                    self.expected = self.read_byte(byte);
                 }
             }
             bytes = &mut bytes[count..];
@@ -94,29 +96,31 @@ impl AuthorityFilter {
         true
     }
 
-    fn step(&mut self, byte: &mut u8) -> Expected {
+    fn read_byte(&mut self, byte: &mut u8) -> Expected {
         match self.expected {
+            // By their leading bits: an indexed field, a literal that is added to the table, a new table size, and a
+            // literal that is not added (RFC 7541, section 6).
             Expected::Field => match *byte {
-                0x80.. => self.begin(Integer::Standalone, *byte, 0x7f),
-                0x40..0x80 => self.begin(Integer::NameIndex, *byte, 0x3f),
-                0x20..0x40 => self.begin(Integer::Standalone, *byte, 0x1f),
-                _ => self.begin(Integer::NameIndex, *byte, 0x0f),
+                0x80.. => self.begin_integer(Integer::Standalone, *byte, 0x7f),
+                0x40..0x80 => self.begin_integer(Integer::NameIndex, *byte, 0x3f),
+                0x20..0x40 => self.begin_integer(Integer::Standalone, *byte, 0x1f),
+                _ => self.begin_integer(Integer::NameIndex, *byte, 0x0f),
             },
             Expected::Length(part) => {
                 // The top bit marks Huffman coding.
                 self.is_authority &= *byte < 0x80;
-                self.begin(Integer::Length(part), *byte, 0x7f)
+                self.begin_integer(Integer::Length(part), *byte, 0x7f)
             }
             Expected::Digits { of, sum, shift } => {
                 let sum = sum.saturating_add(u64::from(*byte & 0x7f) << shift);
                 if *byte < 0x80 {
-                    return self.finish(of, sum);
+                    return self.finish_integer(of, sum);
                 }
                 let shift = (shift + 7).min(56);
                 Expected::Digits { of, sum, shift }
             }
             Expected::Text { of, left } => {
-                if self.is_authority && of == Part::Name {
+                if self.is_authority && of == FieldPart::Name {
                     self.is_authority = NAME[NAME.len() - left as usize] == *byte;
                 } else if self.is_authority && matches!(*byte, b':' | b',' | b'[' | b']' | b'%') {
                     // The list may be percent-encoded.
@@ -129,30 +133,30 @@ impl AuthorityFilter {
     }
 
     /// Reads the bits of `mask` as the start of an integer. If all are set, more digits follow.
-    fn begin(&mut self, of: Integer, byte: u8, mask: u8) -> Expected {
+    fn begin_integer(&mut self, of: Integer, byte: u8, mask: u8) -> Expected {
         let sum = u64::from(byte & mask);
-        if byte & mask == mask { Expected::Digits { of, sum, shift: 0 } } else { self.finish(of, sum) }
+        if byte & mask == mask { Expected::Digits { of, sum, shift: 0 } } else { self.finish_integer(of, sum) }
     }
 
-    fn finish(&mut self, integer: Integer, number: u64) -> Expected {
+    fn finish_integer(&mut self, integer: Integer, number: u64) -> Expected {
         match integer {
             Integer::Standalone => Expected::Field,
             Integer::NameIndex => {
                 self.is_authority = matches!(number, 0 | NAME_INDEX);
-                Expected::Length(if number == 0 { Part::Name } else { Part::Value })
+                Expected::Length(if number == 0 { FieldPart::Name } else { FieldPart::Value })
             }
             Integer::Length(part) => {
-                self.is_authority &= part == Part::Value || number == NAME.len() as u64;
+                self.is_authority &= part == FieldPart::Value || number == NAME.len() as u64;
                 text(part, number)
             }
         }
     }
 }
 
-fn text(of: Part, left: u64) -> Expected {
+fn text(of: FieldPart, left: u64) -> Expected {
     match (of, left) {
-        (Part::Name, 0) => Expected::Length(Part::Value),
-        (Part::Value, 0) => Expected::Field,
+        (FieldPart::Name, 0) => Expected::Length(FieldPart::Value),
+        (FieldPart::Value, 0) => Expected::Field,
         _ => Expected::Text { of, left },
     }
 }

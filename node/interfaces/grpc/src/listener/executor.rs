@@ -8,7 +8,7 @@ use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU8};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 
 use futures::future::BoxFuture;
@@ -28,6 +28,7 @@ const BUSY_CALLS: usize = 4;
 #[derive(Clone, Default)]
 pub(crate) struct Executor(Arc<Arrivals>);
 
+/// The short calls that hyper has handed over, until `run` takes them.
 #[derive(Default)]
 struct Arrivals {
     is_next_short: AtomicBool,
@@ -56,7 +57,7 @@ impl Executor {
             }
             if task.take(CONNECTION) {
                 let polled = connection.as_mut().poll(&mut Context::from_waker(&connection_waker));
-                for call in self.arrivals().drain(..) {
+                for call in lock(&self.0.calls).drain(..) {
                     // As in a task of its own, a panic ends only that call.
                     calls.push(AssertUnwindSafe(call).catch_unwind());
                     task.state.fetch_or(CALLS, AcqRel);
@@ -80,16 +81,12 @@ impl Executor {
             }
         }
     }
-
-    fn arrivals(&self) -> MutexGuard<'_, Vec<BoxFuture<'static, ()>>> {
-        lock(&self.0.calls)
-    }
 }
 
 impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Executor {
     fn execute(&self, call: F) {
         if self.0.is_next_short.swap(false, Relaxed) {
-            self.arrivals().push(Box::pin(call));
+            lock(&self.0.calls).push(Box::pin(call));
         } else {
             tokio::spawn(call);
         }

@@ -51,7 +51,7 @@ impl Page {
             let deadline = Instant::now() + REFUSAL_TIMEOUT;
             let add_note = Service::NotePayment { order, provider, note: PaymentNote::refused(&payment.refusal) };
             for command in [add_note.into(), Command::ClosePayment { order, provider }] {
-                submit_as_provider(partners, SaleId(self.event_id), command, deadline).await?;
+                submit_as_provider(partners, self.event_id, command, deadline).await?;
             }
             payment.set_state(PaymentState::Over);
             payment.pay_until_ms = 0;
@@ -77,7 +77,7 @@ pub(super) async fn submit_as_provider(
         // Zero means that the command comes from the node itself, not from a partner.
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: IdempotencyKey(0),
+        key: IdempotencyKey::NONE,
         hash: 0,
         command,
     };

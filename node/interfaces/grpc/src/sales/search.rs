@@ -58,7 +58,7 @@ pub async fn run(
     if matches!(port, Port::Peers(_)) {
         let map = search.cluster.map();
         let expected = request.metadata().get(PLACEMENT).and_then(|it| it.to_str().ok()?.parse::<u64>().ok());
-        if expected != Some(placement(&map)) {
+        if expected != Some(placement_checksum(&map)) {
             return Err(no_leader());
         }
         return reads::await_peer(deadline, search.in_groups(&map, named_groups(request))).await;
@@ -85,6 +85,7 @@ impl Search<'_> {
         let pages = Vec::from_iter(leaders.into_iter().map(|(node, groups)| self.at_leader(&map, node, groups)));
         let pages = try_join_all(pages).await?;
 
+        // The response ends before the first event that a leader has left unread, or after `EVENTS_MAX` events.
         let unread = pages.iter().map(|it| it.next_event_id).filter(|id| *id != 0).min();
         let mut orders = Vec::from_iter(pages.into_iter().flat_map(|it| it.orders));
         orders.retain(|it| {
@@ -102,7 +103,7 @@ impl Search<'_> {
             return self.in_groups(map, groups).await;
         }
         let mut request = peer_request(self.message.clone(), self.reader, Some(self.deadline));
-        request.metadata_mut().insert(PLACEMENT, placement(map).into());
+        request.metadata_mut().insert(PLACEMENT, placement_checksum(map).into());
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
@@ -151,7 +152,7 @@ impl Search<'_> {
     }
 }
 
-fn placement(map: &Map) -> u64 {
+fn placement_checksum(map: &Map) -> u64 {
     let events = map.sales.values().filter(|it| it.state == SaleState::Opened);
     events.fold(0, |sum, it| xxh3_64_with_seed(&it.group.to_le_bytes(), sum ^ it.sale_id))
 }

@@ -1,6 +1,7 @@
 //! Gives all events of a season ticket the same contact. Personal data is encrypted per event, so each gets a copy.
 
 use futures::future::{join_all, try_join_all};
+use onsale_core::ids::SaleId;
 use onsale_engine::input::{Checkout, WithEnvelope, second_key};
 use onsale_proto::channel::v1 as pb;
 use tonic::{Code, Status};
@@ -18,7 +19,7 @@ impl Seasons {
     pub(super) async fn store_checkout(
         &self,
         call: &Call,
-        first: u64,
+        first: SaleId,
         others: &[u64],
         checkout: &Checkout,
     ) -> Result<(), Status> {
@@ -30,12 +31,12 @@ impl Seasons {
             answers: Vec::new(),
             ..*checkout
         };
-        let store = |event_id: u64| async move {
+        let store = |event_id: SaleId| async move {
             let result = contacts::store(&self.port, call, event_id, checkout, Vec::new()).await;
             result.map_err(|error| with_event_id(event_id, error))
         };
         store(first).await?;
-        let others: Vec<_> = others.iter().copied().map(store).collect();
+        let others: Vec<_> = others.iter().map(|id| store(SaleId(*id))).collect();
         try_join_all(others).await?;
         Ok(())
     }
@@ -53,10 +54,10 @@ impl Seasons {
             Err(failure) if is_final(&failure) => return Ok(()),
             Err(_) => return Err(status::unknown_outcome()),
         };
-        events.retain(|event_id| *event_id != message.event_id);
-        let describe = |event_id: u64| async move {
+        events.retain(|event_id| event_id.0 != message.event_id);
+        let describe = |event_id: SaleId| async move {
             let request = call.new_request(pb::DescribeOrderRequest {
-                event_id,
+                event_id: event_id.0,
                 idempotency_key: second_key(&message.idempotency_key).into(),
                 referral: String::new(),
                 ..message.clone()
@@ -75,15 +76,15 @@ impl Seasons {
 
     /// Returns the events of a season ticket. Only its first event has the list. Any other event rejects the read with
     /// the first event's ID, so the read is repeated there.
-    async fn event_ids(&self, update: &ContactUpdate) -> Result<Vec<u64>, Status> {
+    async fn event_ids(&self, update: &ContactUpdate) -> Result<Vec<SaleId>, Status> {
         let message = &update.message.0;
         let (reader, deadline) = (update.reader, update.deadline);
         let read = |event_id| self.read(event_id, &message.order_id, reader, deadline);
-        let season = match read(message.event_id).await {
+        let season = match read(SaleId(message.event_id)).await {
             Ok(season) => season,
             Err(error) => {
                 let info = error.get_details_error_info();
-                let first = info.and_then(|info| info.metadata.get("first_event_id")?.parse::<u64>().ok());
+                let first = info.and_then(|info| info.metadata.get("first_event_id")?.parse::<SaleId>().ok());
                 read(first.ok_or(error)?).await?
             }
         };
@@ -92,7 +93,7 @@ impl Seasons {
             pb::SeasonState::Sold if !season.settled => Err(status::unknown_outcome()),
             // The season purchase failed, so the updated order is an ordinary one that reuses its ID.
             pb::SeasonState::Refused => Ok(Vec::new()),
-            _ => Ok(season.parts.iter().map(|part| part.event_id).collect()),
+            _ => Ok(season.parts.iter().map(|part| SaleId(part.event_id)).collect()),
         }
     }
 }

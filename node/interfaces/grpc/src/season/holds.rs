@@ -5,8 +5,9 @@
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::join_all;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
-use onsale_engine::input::{SeasonHold, Violations};
+use onsale_engine::input::SeasonHold;
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;
@@ -16,19 +17,27 @@ use tonic::{Request, Status};
 use super::view::{is_rejection, with_event_id};
 use super::{Call, Seasons};
 use crate::sales::{id_or_key, parse_id};
-use crate::{references, status};
+use crate::{references, seat_labels, status};
 
 impl Seasons {
-    pub(super) async fn hold(&self, request: Request<pb::HoldSeasonRequest>) -> Result<pb::HoldSeasonResponse, Status> {
+    pub async fn hold_season(
+        &self,
+        mut request: Request<pb::HoldSeasonRequest>,
+    ) -> Result<pb::HoldSeasonResponse, Status> {
+        references::accept(&self.port, &mut request).await?;
+        let labels = seat_labels::accept(&self.port, &mut request).await?;
+        self.hold(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))
+    }
+
+    async fn hold(&self, request: Request<pb::HoldSeasonRequest>) -> Result<pb::HoldSeasonResponse, Status> {
         let message = request.get_ref();
         let hold = validate(message.hold.clone())?;
-        let deadline = self.admit(&request, hold.event_id, &message.other_event_ids)?;
+        let deadline = self.admit(&request, SaleId(hold.event_id), &message.other_event_ids)?;
         let call = Call::new(&request);
         let code = Some(&message.renewal_code).filter(|code| !code.is_empty());
         let renewal_code = code.map(|code| parse_id("renewal_code", code)).transpose()?;
         let hold = self.hold_or_release(&call, hold, renewal_code, &message.other_event_ids);
-        let result = timeout_at(deadline, hold).await;
-        result.unwrap_or_else(|_| Err(status::unknown_outcome()))
+        timeout_at(deadline, hold).await.unwrap_or_else(|_| Err(status::unknown_outcome()))
     }
 
     /// Holds seats in the first event, and then the same seats in the others. If any event rejects them, releases them
@@ -40,7 +49,7 @@ impl Seasons {
         renewal_code: Option<u128>,
         others: &[u64],
     ) -> Result<pb::HoldSeasonResponse, Status> {
-        let first = hold.event_id;
+        let first = SaleId(hold.event_id);
         let place = |hold| self.sales.execute(call.new_request(SeasonHold { hold, renewal_code }));
         let result = place(hold.clone()).await;
         let mut done = result.map_err(|error| with_event_id(first, error))?.done;
@@ -59,10 +68,10 @@ impl Seasons {
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
         let (mut held_in, mut errors) = (vec![first], Vec::new());
-        for (event, result) in others.iter().zip(results) {
+        for (event, result) in others.iter().map(|id| SaleId(*id)).zip(results) {
             match result {
-                Ok(_) => held_in.push(*event),
-                Err(error) => errors.push(with_event_id(*event, error)),
+                Ok(_) => held_in.push(event),
+                Err(error) => errors.push(with_event_id(event, error)),
             }
         }
         let response = match most_severe(errors) {
@@ -87,14 +96,14 @@ impl Seasons {
     pub(super) async fn read_holds(
         &self,
         call: &Call,
-        events: &[u64],
+        events: &[SaleId],
         hold_id: &Bytes,
         total_max: Option<i64>,
     ) -> Result<pb::HoldSeasonResponse, Status> {
         let read = self.get_holds(call, events, hold_id).await;
         let mut response =
             pb::HoldSeasonResponse { hold_id: hold_id.clone(), deadline_ms: u64::MAX, ..Default::default() };
-        for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
+        for (index, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
             let hold = read.map_err(|error| with_event_id(event_id, error))?;
             let refuse = |reason| Err(with_event_id(event_id, status::refused(reason)));
             if hold.is_event_cancelled {
@@ -106,7 +115,7 @@ impl Seasons {
             if let Some(until_ms) = hold.entry_ended_ms {
                 return refuse(Rejection::EntryEnded { until_ms });
             }
-            if at == 0 {
+            if index == 0 {
                 (response.seats, response.names) = (hold.seats, hold.names);
             } else if (&response.seats, &response.names) != (&hold.seats, &hold.names) {
                 return refuse(Rejection::SeasonSeatsDiffer);
@@ -119,7 +128,7 @@ impl Seasons {
             }
             response.total = response.total.saturating_add(price.total);
             let price = Some(price);
-            response.prices.push(pb::SeasonPrice { event_id, price });
+            response.prices.push(pb::SeasonPrice { event_id: event_id.0, price });
         }
         if total_max.is_some_and(|max| response.total > max) {
             let total = response.total.unsigned_abs();
@@ -131,18 +140,23 @@ impl Seasons {
     async fn get_holds(
         &self,
         call: &Call,
-        events: &[u64],
+        events: &[SaleId],
         hold_id: &Bytes,
     ) -> Vec<Result<pb::GetHoldResponse, Status>> {
         let reads = events.iter().map(|event_id| {
-            let message = pb::GetHoldRequest { event_id: *event_id, hold_id: hold_id.clone(), name_seats: true };
+            let message = pb::GetHoldRequest { event_id: event_id.0, hold_id: hold_id.clone(), name_seats: true };
             self.sales.get_hold(call.new_request(message)).boxed()
         });
         join_all(reads.collect::<Vec<_>>()).await
     }
 
-    /// Refuses holds whose equal indices are different seats. The purchase itself checks everything else.
-    pub(super) async fn check_same_labels(&self, call: &Call, events: &[u64], hold_id: &Bytes) -> Result<(), Status> {
+    /// Refuses holds in which the same seat index has different labels. The purchase itself checks everything else.
+    pub(super) async fn check_same_labels(
+        &self,
+        call: &Call,
+        events: &[SaleId],
+        hold_id: &Bytes,
+    ) -> Result<(), Status> {
         let read = self.get_holds(call, events, hold_id).await;
         let mut holds = events.iter().zip(read).filter_map(|(id, read)| Some((*id, read.ok()?)));
         let Some((_, first)) = holds.next() else {
@@ -154,19 +168,23 @@ impl Seasons {
         }
     }
 
-    pub(super) async fn release(&self, request: Request<pb::ReleaseSeasonRequest>) -> Result<(), Status> {
+    pub async fn release_season(
+        &self,
+        mut request: Request<pb::ReleaseSeasonRequest>,
+    ) -> Result<pb::ReleaseSeasonResponse, Status> {
+        references::accept(&self.port, &mut request).await?;
         let message = request.get_ref();
-        self.admit(&request, message.event_id, &message.other_event_ids)?;
-        let events = [&[message.event_id], &message.other_event_ids[..]].concat();
+        let first = SaleId(message.event_id);
+        self.admit(&request, first, &message.other_event_ids)?;
+        let events = super::events::list(first, &message.other_event_ids);
         let call = Call::new(&request);
-        let results = self.release_in(&call, &events, &message.hold_id, &message.idempotency_key);
-        let mut errors = results.await;
+        let mut errors = self.release_in(&call, &events, &message.hold_id, &message.idempotency_key).await;
         let have_all_failed = errors.len() == events.len();
         let harmless = [Rejection::HoldExpired, Rejection::HoldReleased, Rejection::UnknownHold];
         errors.retain(|error| !harmless.iter().any(|it| is_rejected_with(error, *it)));
         let is_uniform = errors.windows(2).all(|pair| pair[0].code() == pair[1].code());
         match most_severe(errors) {
-            None => Ok(()),
+            None => Ok(pb::ReleaseSeasonResponse {}),
             // A rejection is final, and so is a failure that all events share. After any other failure, some holds may
             // have been released, so the outcome is unknown.
             Some(error) if is_rejection(&error) || have_all_failed && is_uniform => Err(error),
@@ -175,10 +193,10 @@ impl Seasons {
     }
 
     /// Releases a hold in several events concurrently, and returns the errors.
-    async fn release_in(&self, call: &Call, events: &[u64], hold_id: &Bytes, key: &Bytes) -> Vec<Status> {
+    async fn release_in(&self, call: &Call, events: &[SaleId], hold_id: &Bytes, key: &Bytes) -> Vec<Status> {
         let results = events.iter().map(|event_id| {
             let request = call.new_request(pb::ReleaseHoldRequest {
-                event_id: *event_id,
+                event_id: event_id.0,
                 idempotency_key: key.clone(),
                 hold_id: hold_id.clone(),
                 ..Default::default()
@@ -186,23 +204,17 @@ impl Seasons {
             self.sales.release_hold(request).boxed()
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
-        let answers = events.iter().zip(results);
-        let errors = answers.filter_map(|(event, result)| Some(with_event_id(*event, result.err()?)));
-        errors.collect()
+        events.iter().zip(results).filter_map(|(event, result)| Some(with_event_id(*event, result.err()?))).collect()
     }
 }
 
 /// Refuses a hold that cannot be repeated in the other events.
 fn validate(hold: Option<pb::PlaceHoldRequest>) -> Result<pb::PlaceHoldRequest, Status> {
-    let mut violations = Violations::default();
-    match &hold {
-        None => violations.add("hold", "is missing"),
-        Some(hold) if hold.lines.len() > 1 && hold.lines.iter().any(is_best_available) => {
-            violations.add("hold.lines", "best available must be the only line");
-        }
-        Some(_) => {}
+    let hold = hold.ok_or_else(|| status::bad_field("hold", "is missing"))?;
+    if hold.lines.len() > 1 && hold.lines.iter().any(is_best_available) {
+        return Err(status::bad_field("hold.lines", "best available must be the only line"));
     }
-    (violations.finish(hold.unwrap_or_default())).map_err(status::bad_request)
+    Ok(hold)
 }
 
 fn is_best_available(line: &pb::HoldLine) -> bool {

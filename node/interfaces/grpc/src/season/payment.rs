@@ -17,13 +17,14 @@ use super::{Call, Seasons};
 use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::sales::id_or_key;
-use crate::status;
+use crate::{references, status};
 
 impl Seasons {
-    pub(super) async fn start_payment(
+    pub async fn start_season_payment(
         &self,
         mut request: Request<pb::StartSeasonPaymentRequest>,
-    ) -> Result<pb::Payment, Status> {
+    ) -> Result<pb::StartSeasonPaymentResponse, Status> {
+        references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
         let mut violations = Violations::default();
         // A *part* is one event of the season ticket, with the price that the caller expects for it.
@@ -32,13 +33,13 @@ impl Seasons {
         let payment = request.get_mut().payment.get_or_insert_default();
         let page = Page::new(payment, partners).map_err(status::bad_request)?;
         page.check_available()?;
-        let (first, payment) = (payment.event_id, payment.clone());
+        let (first, payment) = (SaleId(payment.event_id), payment.clone());
         let deadline = self.admit(&request, first, &request.get_ref().other_event_ids)?;
         // Test and live events cannot be mixed: resetting the test event would refund the payment and cancel the live
         // parts.
         let is_test = |event: SaleId| partners.router.event(event).map(|it| it.test_mode);
         let mut violations = Violations::default();
-        if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(SaleId(first))) {
+        if (parts.iter()).any(|(event, _)| is_test(*event) != is_test(first)) {
             violations.add("other_event_ids", "must all have the same test mode setting as the first event");
         }
         // All the money goes to one account, so every event must offer it.
@@ -46,14 +47,13 @@ impl Seasons {
             let providers = partners.config.providers.of_event(event);
             providers.iter().any(|it| it.name.is(&payment.provider))
         };
-        if offers(SaleId(first)) && !parts.iter().all(|(event, _)| offers(*event)) {
+        if offers(first) && !parts.iter().all(|(event, _)| offers(*event)) {
             violations.add("other_event_ids", "must all offer the payment account that the request names");
         }
         violations.finish(()).map_err(status::bad_request)?;
         let message = request.get_ref();
         let contact = payment.contact.as_deref();
-        let checkout = Checkout::read(message, "payment.", contact, &payment.holders);
-        let checkout = checkout.map_err(status::bad_request)?;
+        let checkout = Checkout::read(message, "payment.", contact, &payment.holders).map_err(status::bad_request)?;
 
         let call = Call::new(&request).checking(contact, &payment.provider);
         let result = timeout_at(deadline, self.check_holds(&call, payment, &parts)).await;
@@ -63,9 +63,10 @@ impl Seasons {
         }
         let result = self.sales.execute(request).await;
         match result.map_err(|error| with_event_id(first, error))?.detail {
-            Some(AnswerDetail::Payment(payment)) => page.open(partners, *payment).await,
-            // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::refused(Rejection::UnknownPayment)),
+            Some(AnswerDetail::Payment(payment)) => {
+                Ok(pb::StartSeasonPaymentResponse { payment: Some(page.open(partners, *payment).await?) })
+            }
+            _ => Err(status::payment_forgotten()),
         }
     }
 
@@ -77,7 +78,7 @@ impl Seasons {
         payment: pb::StartPaymentRequest,
         parts: &[(SaleId, i64)],
     ) -> Result<(), Status> {
-        let events: Vec<u64> = parts.iter().map(|(event, _)| event.0).collect();
+        let events: Vec<SaleId> = parts.iter().map(|(event, _)| *event).collect();
         let holds = self.read_holds(call, &events, &payment.hold_id, None).await;
         let refusal = match holds.and_then(|holds| check_prices(&holds.prices, parts)) {
             Err(refusal) if is_rejection(&refusal) => refusal,
@@ -104,7 +105,7 @@ fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(
     };
     let differs = |(event, total): &&(SaleId, i64)| price_of(*event) != *total;
     match parts.iter().find(differs) {
-        Some((event, _)) => Err(with_event_id(event.0, status::refused(Rejection::SeasonPriceDiffers))),
+        Some((event, _)) => Err(with_event_id(*event, status::refused(Rejection::SeasonPriceDiffers))),
         None => Ok(()),
     }
 }

@@ -3,6 +3,7 @@
 //! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the
 //! last decided state, and `Stage::Settled` means that no round is in progress.
 
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::{Packed, Rejection};
 use onsale_domain::orders::season_part::{Season, SeasonStatus, Stage, Terms};
 use onsale_domain::protocol::Refusal;
@@ -72,21 +73,20 @@ pub(crate) fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
             a,
             b,
         })?;
-        Some(with_event_id(refusal.event_id, status::refused(reason)))
+        Some(with_event_id(SaleId(refusal.event_id), status::refused(reason)))
     };
     read().unwrap_or_else(|| status::internal("cannot decode the reason why the season ticket was rejected"))
 }
 
 /// Adds the ID of the event that raised an error to its details and message.
-pub(crate) fn with_event_id(event_id: u64, error: Status) -> Status {
+pub(crate) fn with_event_id(event_id: SaleId, error: Status) -> Status {
     let mut details = error.get_error_details();
     let Some(mut info) = details.error_info().cloned() else {
         return error;
     };
     info.metadata.insert("event_id".into(), event_id.to_string());
     details.set_error_info(info.reason, info.domain, info.metadata);
-    let message = format!("event {event_id}: {}", error.message());
-    Status::with_error_details(error.code(), message, details)
+    Status::with_error_details(error.code(), format!("event {event_id}: {}", error.message()), details)
 }
 
 /// Returns whether an event has decided against a request, so that sending it again would not help.

@@ -1,4 +1,4 @@
-//! Handles a session's holds with seat labels. Each waits for its event's plan in a task of its own.
+//! Places a session's holds that name seats by label. Each waits for its event's seating plan in a task of its own.
 
 use bytes::Bytes;
 use onsale_actors::codec::answer::{Answer, DecidedAt};
@@ -30,8 +30,9 @@ impl Session {
         let (port, gateway) = (Port::Partners(self.partners.clone()), self.gateway.clone());
         let (identity, reader) = (self.identity, ReaderIdentity::of(&self.caller));
         let (deadline, wait_ms) = (self.deadline(), self.partners.config.busy_retry_ms);
-        let place = async move {
-            let plan = seat_labels::read(&port, reader, hold.event_id, deadline).await?;
+        let placement = async move {
+            let sale = SaleId(hold.event_id);
+            let plan = seat_labels::read(&port, reader, sale, deadline).await?;
             hold.resolve(&plan)?;
             let mut record = Vec::new();
             match input::encode(&hold, identity, port.partners()?.pass_keys.as_ref(), &mut record) {
@@ -49,7 +50,6 @@ impl Session {
             if level > port.router().log_level() {
                 return Err(status::upgrade_unfinished(level));
             }
-            let sale = SaleId(hold.event_id);
             let (mut answer, detail) = unary::submit_detailed(&gateway, sale, record, deadline, None).await;
             let (id, labels) = match &mut answer {
                 Answer::Done { done, .. } => {
@@ -60,15 +60,15 @@ impl Session {
             let mut outcome = replies::result(answer, detail, None);
             if let Outcome::Done(done) = &mut outcome {
                 (done.id, done.labels) = (id.unwrap_or_default(), labels);
-            } else if let Outcome::Rejected(it) = &mut outcome
-                && let Some(message) = seat_labels::add_label(&plan, &it.message, &mut it.metadata)
+            } else if let Outcome::Rejected(rejected) = &mut outcome
+                && let Some(message) = seat_labels::add_label(&plan, &rejected.message, &mut rejected.metadata)
             {
-                it.message = message;
+                rejected.message = message;
             }
             Ok::<_, Status>(outcome)
         };
         let failed = move |error: Status| failure(&error, wait_ms);
         let responder = self.replies.responder(call_id, 1);
-        tokio::spawn(async move { responder.answer(place.await.unwrap_or_else(failed)) });
+        tokio::spawn(async move { responder.answer(placement.await.unwrap_or_else(failed)) });
     }
 }

@@ -1,4 +1,4 @@
-//! Handles the references of a session's nested calls.
+//! Lets a session's nested calls have a partner's reference instead of an idempotency key (see `references`).
 
 use std::task::{Context, Poll, ready};
 
@@ -10,10 +10,10 @@ use onsale_proto::channel::v1::session_call::Call;
 use tonic::Status;
 
 use super::Session;
-use crate::references::{self, Reference, Scope};
+use crate::references::{self, KeyScope, Reference};
 
-/// A message that waits for the session's scope.
-pub(super) type Parked = BoxFuture<'static, (SessionRequest, Result<Scope, Status>)>;
+/// A message that waits while the session's `KeyScope` is read.
+pub(super) type Parked = BoxFuture<'static, (SessionRequest, Result<KeyScope, Status>)>;
 
 impl Session {
     /// Reads the next message. If it has a reference, `scope` is set by the time it is returned.
@@ -31,7 +31,7 @@ impl Session {
                 {
                     let (partners, partner, deadline) = (self.partners.clone(), self.identity.partner, self.deadline());
                     self.parked = Some(Box::pin(async move {
-                        let scope = Scope::read(&partners, partner, deadline).await;
+                        let scope = KeyScope::read(&partners, partner, deadline).await;
                         (request, scope)
                     }));
                 }
@@ -58,7 +58,7 @@ macro_rules! referenced_calls {
             }
         }
 
-        fn take(scope: &Scope, call: &mut Call) -> Result<Option<Reference>, Refused> {
+        fn take(scope: &KeyScope, call: &mut Call) -> Result<Option<Reference>, Refused> {
             match call {
                 $( Call::$variant(request) => references::take(scope, request), )+
                 _ => Ok(None),

@@ -22,6 +22,7 @@ use onsale_proto::channel::v1::{
 };
 use tokio::sync::mpsc;
 
+use crate::metrics::CallEncoding::{self, Nested, Packed};
 use crate::payment_page::Page;
 use crate::{output, references, status};
 
@@ -38,12 +39,11 @@ pub struct Additions {
     pub ids: HashMap<u32, Bytes>,
 }
 
-/// The answers to `count` calls, queued together.
+/// The answers to `count` calls, queued in packed form. They are sent in the `encoding` of their calls.
 struct Chunk {
     packed: Bytes,
     count: u32,
-    /// Whether the calls were nested messages, so that their answers must be too.
-    nested: bool,
+    encoding: CallEncoding,
     additions: Option<Arc<Additions>>,
     /// An answer that has no packed form.
     result: Option<SessionResult>,
@@ -56,7 +56,7 @@ struct Sink {
     queue: mpsc::Sender<Chunk>,
     /// Counts the calls that were answered BUSY. In a batch, either all or none are.
     busy_count: Arc<AtomicUsize>,
-    nested: bool,
+    encoding: CallEncoding,
     additions: Option<Arc<Additions>>,
     span: Option<Arc<CallSpan>>,
 }
@@ -71,7 +71,7 @@ impl AnswerReceiver for Sink {
         let _ = self.queue.try_send(Chunk {
             packed,
             count,
-            nested: self.nested,
+            encoding: self.encoding,
             additions: self.additions.clone(),
             result: None,
             span: self.span.clone(),
@@ -92,7 +92,7 @@ impl Responder {
         let _ = self.queue.try_send(Chunk {
             packed: Bytes::new(),
             count: self.calls,
-            nested: true,
+            encoding: Nested,
             additions: None,
             result: Some(SessionResult { call_id: self.call_id, result: Some(result) }),
             span: None,
@@ -118,8 +118,14 @@ impl Replies {
     pub fn new(calls_max: usize) -> Replies {
         let (queue, receiver) = mpsc::channel(calls_max.max(1));
         let busy_count = Arc::new(AtomicUsize::new(0));
-        let sink = |nested| {
-            Arc::new(Sink { queue: queue.clone(), busy_count: busy_count.clone(), nested, additions: None, span: None })
+        let sink = |encoding| {
+            Arc::new(Sink {
+                queue: queue.clone(),
+                busy_count: busy_count.clone(),
+                encoding,
+                additions: None,
+                span: None,
+            })
         };
         Replies {
             receiver,
@@ -127,8 +133,8 @@ impl Replies {
             merged: 0,
             outstanding: Arc::default(),
             calls_max,
-            packed_sink: sink(false),
-            nested_sink: sink(true),
+            packed_sink: sink(Packed),
+            nested_sink: sink(Nested),
             queue,
             busy_count,
         }
@@ -155,7 +161,7 @@ impl Replies {
     pub fn register(
         &self,
         calls: usize,
-        nested: bool,
+        encoding: CallEncoding,
         additions: &Option<Arc<Additions>>,
         span: &Option<Arc<CallSpan>>,
     ) -> Arc<dyn AnswerReceiver> {
@@ -164,11 +170,11 @@ impl Replies {
             Arc::new(Sink {
                 queue: self.queue.clone(),
                 busy_count: self.busy_count.clone(),
-                nested,
+                encoding,
                 additions: additions.clone(),
                 span: span.clone(),
             })
-        } else if nested {
+        } else if encoding == Nested {
             self.nested_sink.clone()
         } else {
             self.packed_sink.clone()
@@ -203,7 +209,7 @@ impl Replies {
             }
             chunks += 1;
             answers += chunk.count as usize;
-            packed_bytes += if chunk.nested { 0 } else { chunk.packed.len() };
+            packed_bytes += if chunk.encoding == Nested { 0 } else { chunk.packed.len() };
         }
         let mut response = SessionResponse::default();
         let mut packed = BytesMut::new();
@@ -213,7 +219,7 @@ impl Replies {
                 span.end(false);
             }
             response.results.extend(chunk.result.take());
-            if chunk.nested {
+            if chunk.encoding == Nested {
                 let additions = chunk.additions.take();
                 response.results.extend(results(&bytes, additions.as_deref()));
             } else if bytes.len() == packed_bytes {

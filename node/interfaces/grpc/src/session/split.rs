@@ -30,7 +30,7 @@ pub(crate) const CALL_HEADER_LEN: usize = 32;
 const JOIN_CLASS_AT: usize = 16;
 /// Up to this many slots are searched linearly. Above that, `slot_by_sale` is used.
 const LINEAR_MAX: usize = 8;
-/// Another message may join the collected calls only below these sizes: for any one sale, and for all.
+/// Calls are held back for the next message only below these sizes: for any one sale, and for all.
 const GATHERED_SALE_BYTES: usize = 4 << 10;
 const GATHERED_BYTES: usize = 256 << 10;
 
@@ -44,13 +44,13 @@ pub struct SaleBatch {
 
 /// The totals of one sale's collected calls.
 struct Slot {
-    sale: u64,
+    sale: SaleId,
     records_len: usize,
     calls: usize,
 }
 
 /// One call of a message: its sale's slot, and the length of its record.
-struct Item {
+struct CollectedCall {
     slot: usize,
     call_id: u32,
     len: usize,
@@ -79,9 +79,9 @@ pub struct Splitter {
     needs_captcha: Option<Box<dyn Fn(SaleId) -> bool + Send + Sync>>,
     slots: Vec<Slot>,
     /// The calls in arrival order. `records` has their records in the same order.
-    items: Vec<Item>,
+    calls_in_order: Vec<CollectedCall>,
     records: Vec<u8>,
-    slot_by_sale: HashMap<u64, usize>,
+    slot_by_sale: HashMap<SaleId, usize>,
     scratch: Scratch,
     /// The packed answers to calls that were refused here.
     refusals: Vec<u8>,
@@ -99,7 +99,7 @@ impl Splitter {
             last_visible: None,
             needs_captcha: None,
             slots: Vec::new(),
-            items: Vec::new(),
+            calls_in_order: Vec::new(),
             records: Vec::new(),
             slot_by_sale: HashMap::new(),
             scratch: Scratch::default(),
@@ -113,7 +113,7 @@ impl Splitter {
         self.is_visible = Some(Box::new(is_visible));
     }
 
-    /// Gives later packed joins the slow class where they would need a CAPTCHA, which they cannot carry.
+    /// A packed join cannot carry a CAPTCHA token. Where it would need one, it gets the lowest priority instead.
     pub(crate) fn slow_joins(&mut self, needs_captcha: impl Fn(SaleId) -> bool + Send + Sync + 'static) {
         self.needs_captcha = Some(Box::new(needs_captcha));
     }
@@ -163,7 +163,7 @@ impl Splitter {
 
     /// Returns the number of calls that wait for `take_sales`.
     pub fn collected(&self) -> usize {
-        self.items.len()
+        self.calls_in_order.len()
     }
 
     /// Returns whether the collected calls are spread so thinly over sales that the next message should join them.
@@ -175,11 +175,11 @@ impl Splitter {
 
     /// Keeps only the first `calls` of those collected.
     pub fn truncate(&mut self, calls: usize) {
-        for item in self.items.drain(calls..) {
-            let slot = &mut self.slots[item.slot];
+        for call in self.calls_in_order.drain(calls..) {
+            let slot = &mut self.slots[call.slot];
             slot.calls -= 1;
-            slot.records_len -= item.len;
-            self.records.truncate(self.records.len() - item.len);
+            slot.records_len -= call.len;
+            self.records.truncate(self.records.len() - call.len);
         }
         while let Some(slot) = self.slots.pop_if(|slot| slot.calls == 0) {
             self.slot_by_sale.remove(&slot.sale);
@@ -189,7 +189,7 @@ impl Splitter {
     /// Adds a record that is already encoded.
     pub fn record(&mut self, sale: SaleId, call_id: u32, record: &[u8]) {
         self.records.extend_from_slice(record);
-        self.track(sale.0, call_id, record.len());
+        self.track(sale, call_id, record.len());
     }
 
     /// Answers a call with a failure, without sending it to a sale.
@@ -203,21 +203,21 @@ impl Splitter {
         self.slot_by_sale.clear();
         let sales = match self.slots.as_slice() {
             [slot] => vec![SaleBatch {
-                sale: SaleId(slot.sale),
+                sale: slot.sale,
                 records: std::mem::take(&mut self.records).into(),
-                call_ids: self.items.iter().map(|item| item.call_id).collect(),
+                call_ids: self.calls_in_order.iter().map(|call| call.call_id).collect(),
             }],
             _ => self.group_by_sale(),
         };
         self.slots.clear();
-        self.items.clear();
+        self.calls_in_order.clear();
         self.records.clear();
         sales
     }
 
     /// Puts the records and ids of each sale side by side into one buffer that they share.
     fn group_by_sale(&self) -> Vec<SaleBatch> {
-        let mut sorted = BytesMut::zeroed(self.records.len() + self.items.len() * ID_LEN);
+        let mut sorted = BytesMut::zeroed(self.records.len() + self.calls_in_order.len() * ID_LEN);
         let mut offsets = Vec::with_capacity(self.slots.len());
         let mut end = 0;
         for slot in &self.slots {
@@ -226,18 +226,18 @@ impl Splitter {
             offsets.push((records_at, ids_at));
         }
         let mut rest = self.records.as_slice();
-        for item in &self.items {
-            let (record, after) = rest.split_at(item.len);
+        for call in &self.calls_in_order {
+            let (record, after) = rest.split_at(call.len);
             rest = after;
-            let (records_at, ids_at) = &mut offsets[item.slot];
-            sorted[*records_at..][..item.len].copy_from_slice(record);
-            sorted[*ids_at..][..ID_LEN].copy_from_slice(&item.call_id.to_le_bytes());
-            *records_at += item.len;
+            let (records_at, ids_at) = &mut offsets[call.slot];
+            sorted[*records_at..][..call.len].copy_from_slice(record);
+            sorted[*ids_at..][..ID_LEN].copy_from_slice(&call.call_id.to_le_bytes());
+            *records_at += call.len;
             *ids_at += ID_LEN;
         }
         let mut sorted = sorted.freeze();
         let for_sale = |slot: &Slot| SaleBatch {
-            sale: SaleId(slot.sale),
+            sale: slot.sale,
             records: sorted.split_to(slot.records_len),
             call_ids: CallIds::packed(sorted.split_to(slot.calls * ID_LEN)).unwrap_or_default(),
         };
@@ -325,21 +325,21 @@ impl Splitter {
                 return false;
             }
         }
-        self.track(sale.0, call_id, self.records.len() - start);
+        self.track(sale, call_id, self.records.len() - start);
         true
     }
 
     /// Registers a call whose record was just appended.
-    fn track(&mut self, sale: u64, call_id: u32, len: usize) {
+    fn track(&mut self, sale: SaleId, call_id: u32, len: usize) {
         let index = self.slot_index(sale);
         let slot = &mut self.slots[index];
         slot.records_len += len;
         slot.calls += 1;
-        self.items.push(Item { slot: index, call_id, len });
+        self.calls_in_order.push(CollectedCall { slot: index, call_id, len });
     }
 
     /// Finds or creates the sale's slot. Most messages are for one sale, and most calls for the same sale as the last.
-    fn slot_index(&mut self, sale: u64) -> usize {
+    fn slot_index(&mut self, sale: SaleId) -> usize {
         let next = self.slots.len();
         let index = if next <= LINEAR_MAX {
             let existing = self.slots.iter().rposition(|slot| slot.sale == sale);

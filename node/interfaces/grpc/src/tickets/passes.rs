@@ -21,7 +21,13 @@ use onsale_units::visit::TicketTimes;
 use tonic::{Request, Status};
 
 use super::{Tickets, run_blocking};
-use crate::{deadline, status};
+use crate::status;
+
+#[derive(PartialEq)]
+enum Wallet {
+    Apple,
+    Google,
+}
 
 impl Tickets {
     pub async fn get_google_pass(
@@ -31,7 +37,7 @@ impl Tickets {
         let partners = self.port.partners()?;
         let wallets = Arc::clone(&partners.config.wallets);
         let message = request.get_ref().clone();
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let operator_id = &wallets.config.google_issuer_id;
         let issuer_id = non_empty_or(&message.issuer_id, operator_id);
         if !google::is_issuer_id(issuer_id) {
@@ -40,8 +46,8 @@ impl Tickets {
                 "must be a numeric issuer ID, or empty if the operator has configured one",
             ));
         }
-        let request = request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let (content, style) = self.read_content(request, &message.language, false).await?;
+        let request = request.map(|_| ticket_request(SaleId(message.event_id), &message.order_id, message.place));
+        let (content, style) = self.read_content(request, &message.language, Wallet::Google).await?;
         let pass = google::Pass::new(&content, &style, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
@@ -65,7 +71,7 @@ impl Tickets {
 
     pub async fn get_apple_pass(&self, request: Request<GetApplePassRequest>) -> Result<GetApplePassResponse, Status> {
         let partners = self.port.partners()?;
-        let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+        let deadline = partners.deadline(&request)?;
         let wallets = Arc::clone(&partners.config.wallets);
         let message = request.get_ref().clone();
         let operator_id = (&*wallets.config.apple_pass_type_id, &*wallets.config.apple_team_id);
@@ -74,19 +80,17 @@ impl Tickets {
         if !apple::is_pass_type_id(pass_type_id) {
             return Err(status::bad_field(
                 "pass_type_id",
-                "must be a pass type ID such as pass.example.tickets, or empty if the \
-                 operator has configured one",
+                "must be a pass type ID such as pass.example.tickets, or empty if the operator has configured one",
             ));
         }
         if !apple::is_team_id(team_id) {
             return Err(status::bad_field(
                 "team_id",
-                "must be ten upper-case letters or digits, or empty if the operator has \
-                 configured one",
+                "must be ten upper-case letters or digits, or empty if the operator has configured one",
             ));
         }
-        let request = request.map(|_| ticket_request(message.event_id, &message.order_id, message.place));
-        let (content, style) = self.read_content(request, &message.language, true).await?;
+        let request = request.map(|_| ticket_request(SaleId(message.event_id), &message.order_id, message.place));
+        let (content, style) = self.read_content(request, &message.language, Wallet::Apple).await?;
         if content.code.is_empty() {
             return Err(status::rotating_code_only());
         }
@@ -114,21 +118,20 @@ impl Tickets {
         .await
     }
 
-    /// Reads the data that a pass displays.
     async fn read_content(
         &self,
         request: Request<GetTicketsRequest>,
-        tag: &str,
-        shows_static_code: bool,
+        language: &str,
+        wallet: Wallet,
     ) -> Result<(PassContent, Style), Status> {
         let sale = SaleId(request.get_ref().event_id);
         let ticket = self.get_tickets(request).boxed().await?.tickets.pop();
         let ticket = ticket.ok_or_else(|| status::refused(Rejection::UnknownTicket))?;
         let router = self.port.router();
         let mut event = router.event(sale).ok_or_else(status::unknown_event)?;
-        let tag = non_empty_or(tag.trim(), "en");
+        let language = non_empty_or(language.trim(), "en");
         let mut style = Style {
-            language: self.port.partners()?.config.notifier.language(tag),
+            language: self.port.partners()?.config.notifier.language(language),
             brand: Brand::default(),
             is_at_table: ticket.is_at_table,
         };
@@ -136,13 +139,14 @@ impl Tickets {
             let profile = Profile::listed(&cluster.map(), &event.organiser);
             (event.organiser, style.brand) = (profile.name, Brand::of(&profile.color));
         }
-        let is_season = shows_static_code && !ticket.season_code.is_empty();
+        // Only an Apple pass shows a static code.
+        let is_season = wallet == Wallet::Apple && !ticket.season_code.is_empty();
         let performance = Performance::of(&event);
-        let mut content = pass_content(&performance, ticket, &style, tag)?;
+        let mut content = pass_content(&performance, ticket, &style, language)?;
         // A season's code admits on every date, so the pass must not look expired after this one.
         if is_season {
-            let season = performance.translate(&event.details.season, tag);
-            content.event = non_empty_or(season, performance.title(tag)).into();
+            let season = performance.translate(&event.details.season, language);
+            content.event = non_empty_or(season, performance.title(language)).into();
             (content.starts_at, content.ends_at) = (None, None);
         }
         Ok((content, style))
@@ -150,7 +154,7 @@ impl Tickets {
 }
 
 /// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
-fn pass_content(event: &Performance, ticket: Ticket, style: &Style, tag: &str) -> Result<PassContent, Status> {
+fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &str) -> Result<PassContent, Status> {
     let visit = event.visit().of_ticket(TicketTimes {
         section: ticket.section,
         own_start_ms: ticket.starts_ms.unwrap_or(0),
@@ -167,7 +171,7 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, tag: &str) -
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: style.language.dated_section(&event.translate_section(&seat.section, tag)),
+        section: style.language.dated_section(&event.translate_section(&seat.section, language)),
         row: seat.row,
         number: seat.first,
     });
@@ -176,15 +180,15 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, tag: &str) -
     let names = Vec::from_iter(ticket.ticket_type_names);
     Ok(PassContent {
         event_id: event.event_id,
-        event: event.title(tag).into(),
+        event: event.title(language).into(),
         organiser: event.organiser.clone(),
-        venue: event.translate(&event.venue, tag).into(),
+        venue: event.translate(&event.venue, language).into(),
         address: event.address.clone(),
-        city: event.translate(city, tag).into(),
+        city: event.translate(city, language).into(),
         starts_at: time(visit.starts_ms),
         ends_at: time(visit.ends_ms),
         number: ticket.typed_number,
-        ticket_type: event.type_name(&style.language, tag, &ticket.ticket_type, &names),
+        ticket_type: event.type_name(&style.language, language, &ticket.ticket_type, &names),
         holder: ticket.holder,
         seats: seats.collect(),
         code: non_empty_or(&ticket.season_code, &ticket.code).into(),
@@ -193,8 +197,13 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, tag: &str) -
     })
 }
 
-fn ticket_request(event_id: u64, order_id: &Bytes, place: u32) -> GetTicketsRequest {
-    GetTicketsRequest { event_id, order_id: order_id.clone(), places: vec![place], ..GetTicketsRequest::default() }
+fn ticket_request(event_id: SaleId, order_id: &Bytes, place: u32) -> GetTicketsRequest {
+    GetTicketsRequest {
+        event_id: event_id.0,
+        order_id: order_id.clone(),
+        places: vec![place],
+        ..GetTicketsRequest::default()
+    }
 }
 
 fn non_empty_or<'a>(value: &'a str, fallback: &'a str) -> &'a str {

@@ -12,12 +12,12 @@ use tonic_types::StatusExt as _;
 
 use super::{Rooms, TOKENS_AT_ONCE, VISITORS_MAX, parse_visitor, position};
 use crate::reads::Consistency;
-use crate::{Partners, deadline, policy, status, unary};
+use crate::{Partners, policy, status, unary};
 
 pub async fn join(rooms: &Rooms, request: Request<JoinBatchRequest>) -> Result<Vec<JoinResult>, Status> {
     let partners = rooms.port.partners()?;
     let caller = partners.caller(&request)?;
-    let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
+    let deadline = partners.deadline(&request)?;
     let span = crate::call_span(&request);
     let JoinBatchRequest { event_id, joins } = request.into_inner();
     let sale = SaleId(event_id);
@@ -27,17 +27,17 @@ pub async fn join(rooms: &Rooms, request: Request<JoinBatchRequest>) -> Result<V
     }
     let mut results = vec![JoinResult::default(); joins.len()];
     let (mut records, mut accepted) = (Vec::new(), Vec::new());
-    for (at, mut join) in joins.into_iter().enumerate() {
-        if !join.enqueue_token.is_empty() && at.is_multiple_of(TOKENS_AT_ONCE as usize) {
+    for (index, mut join) in joins.into_iter().enumerate() {
+        if !join.enqueue_token.is_empty() && index.is_multiple_of(TOKENS_AT_ONCE as usize) {
             tokio::task::yield_now().await;
         }
         join.event_id = event_id;
         let length = records.len();
         match encode(partners, CallerIdentity::of(&caller), join, &mut records) {
-            Ok(visitor) => accepted.push((at, visitor)),
+            Ok(visitor) => accepted.push((index, visitor)),
             Err(error) => {
                 records.truncate(length);
-                results[at] = refusal(&error);
+                results[index] = refusal(&error);
             }
         }
     }
@@ -48,13 +48,13 @@ pub async fn join(rooms: &Rooms, request: Request<JoinBatchRequest>) -> Result<V
     let was_leader = is_leader();
     let answers = unary::submit_all(&partners.gateway, sale, records, accepted.len(), deadline, span).await;
     let (mut joined, mut visitors, now_ms) = (Vec::new(), Vec::new(), partners.clock.now_ms());
-    for ((at, visitor), answer) in accepted.into_iter().zip(answers) {
+    for ((index, visitor), answer) in accepted.into_iter().zip(answers) {
         match status::into_result(answer, now_ms) {
             Ok(_) => {
-                joined.push(at);
+                joined.push(index);
                 visitors.push(visitor);
             }
-            Err(error) => results[at] = refusal(&error),
+            Err(error) => results[index] = refusal(&error),
         }
     }
     if !joined.is_empty() {
@@ -62,8 +62,8 @@ pub async fn join(rooms: &Rooms, request: Request<JoinBatchRequest>) -> Result<V
             read_places(rooms, ReaderIdentity::of(&caller), sale, visitors, was_leader && is_leader(), deadline).await;
         // The read's own error would claim that the call had no effect.
         let places = places.map_err(|_| status::unknown_outcome())?;
-        for (at, place) in joined.into_iter().zip(places) {
-            results[at].place = Some(place);
+        for (index, place) in joined.into_iter().zip(places) {
+            results[index].place = Some(place);
         }
     }
     Ok(results)

@@ -56,13 +56,13 @@ impl CaptchaCheck {
     }
 
     async fn verify(self, deadline: Instant) -> Result<(), CaptchaError> {
-        let CaptchaCheck { captcha, token, fallback_work: work, flag: _ } = self;
+        let CaptchaCheck { captcha, token, fallback_work, flag: _ } = self;
         let verdict = timeout_at(deadline, Arc::clone(&captcha).check(token)).await;
         match verdict.map_err(|_| CaptchaError::Failed(FailureReason::DeadlinePassed, 0))? {
             Some(Finding::Passed) => Ok(()),
             Some(Finding::Refused(reason)) => Err(CaptchaError::Challenge(widget(&captcha, reason))),
             Some(Finding::Down(_)) if captcha.config.when_down == OutagePolicy::Work => {
-                work.map_or(Ok(()), |work| Err(CaptchaError::Challenge(work)))
+                fallback_work.map_or(Ok(()), |work| Err(CaptchaError::Challenge(work)))
             }
             // `None` means that the node is too busy to check. That gets no fallback, or flooding it with tokens would
             // unlock the easier challenge.

@@ -62,9 +62,8 @@ impl Partners {
         let address = limit_key(&message.address_hash);
         self.joins.check(event, partner, visitor, address).map_err(Refusal::OverLimit)?;
         let (keys, now_ms) = (self.pass_keys.as_ref(), self.clock.now_ms());
-        // Verify the enqueue token.
         input::authorise_join(message, partner, keys, now_ms).map_err(Refusal::PassInvalid)?;
-        let arrival = JoinAttempt {
+        let attempt = JoinAttempt {
             event,
             partner,
             visitor,
@@ -76,10 +75,10 @@ impl Partners {
         // A feature flag can extend challenges to a share of all visitors. It counts the outcomes with and without it.
         let flags = self.gateway.feature_flags();
         let Some((flag, is_on)) = flags.find(Behaviour::JoinChallenge, &buyer) else {
-            return self.require_challenge(&arrival, None, message);
+            return self.require_challenge(&attempt, None, message);
         };
         let flag_hardness = u8::try_from(flag.put.value).ok().filter(|_| is_on);
-        let mut result = self.require_challenge(&arrival, flag_hardness, message);
+        let mut result = self.require_challenge(&attempt, flag_hardness, message);
         // A pending CAPTCHA check takes the flag along, because its outcome is not known yet.
         match &mut result {
             Err(_) if is_on => flag.observe_challenge(),
@@ -98,7 +97,7 @@ impl Partners {
             return;
         }
         let verdict = self.risk.judge(&JoinAttempt { event, partner, visitor, address, device, now: Instant::now() });
-        if verdict != Verdict::Welcome || self.challenges_everybody(event, partner) {
+        if verdict != Verdict::Allow || self.challenges_everybody(event, partner) {
             message.priority_class = SLOW_CLASS.into();
         }
     }
@@ -111,23 +110,23 @@ impl Partners {
     /// Determines the visitor's challenge. `flag_hardness` is set if a feature flag also challenges low-risk visitors.
     fn require_challenge(
         &self,
-        arrival: &JoinAttempt,
+        attempt: &JoinAttempt,
         flag_hardness: Option<u8>,
         message: &mut JoinRequest,
     ) -> Result<Option<CaptchaCheck>, Refusal> {
-        let (event, partner, visitor) = (arrival.event, arrival.partner, arrival.visitor);
+        let (event, partner, visitor) = (attempt.event, attempt.partner, attempt.visitor);
         let captcha = self.config.captchas.find(event, partner);
         let is_for_everyone = captcha.is_some_and(|captcha| captcha.config.asks == ChallengeScope::Everybody);
-        // A low-risk visitor (`Welcome`) normally gets no challenge. A suspicious one (`Prove`) does, and a very
-        // suspicious one (`Slow`) also gets the lowest priority.
-        let hardness = match self.risk.judge(arrival) {
-            Verdict::Welcome if is_for_everyone => HARDNESS_MIN,
-            Verdict::Welcome => match flag_hardness {
+        // A low-risk visitor normally gets no challenge. A suspicious one does, and a very
+        // suspicious one also gets the lowest priority.
+        let hardness = match self.risk.judge(attempt) {
+            Verdict::Allow if is_for_everyone => HARDNESS_MIN,
+            Verdict::Allow => match flag_hardness {
                 Some(hardness) => hardness,
                 None => return Ok(None),
             },
-            Verdict::Prove { hardness } => hardness,
-            Verdict::Slow { hardness } => {
+            Verdict::Challenge { hardness } => hardness,
+            Verdict::Demote { hardness } => {
                 if !planted(Bug::SlowIsWelcome) {
                     message.priority_class = SLOW_CLASS.into();
                 }
@@ -135,7 +134,7 @@ impl Partners {
             }
         };
         // A configured CAPTCHA replaces the proof of work, which remains as its fallback.
-        let work = self.required_work(arrival, hardness, message);
+        let work = self.required_work(attempt, hardness, message);
         let Some(captcha) = captcha else {
             return work.map_or(Ok(None), |work| Err(Refusal::Challenge(work)));
         };
@@ -156,7 +155,7 @@ impl Partners {
     }
 
     /// Returns a proof-of-work challenge, unless the join already has a valid solution.
-    fn required_work(&self, arrival: &JoinAttempt, hardness: u8, message: &JoinRequest) -> Option<SessionChallenge> {
+    fn required_work(&self, attempt: &JoinAttempt, hardness: u8, message: &JoinRequest) -> Option<SessionChallenge> {
         let keys = self.pass_keys.pass_keys();
         // Without a key there is no waiting room, and the sale rejects the join.
         let key = keys.first()?;
@@ -165,10 +164,10 @@ impl Partners {
         if planted(Bug::ChallengeOfNode) {
             secret[0] ^= self.tracer.node_id() as u8;
         }
-        let is_solved = self.challenge.is_met(&Solution {
+        let is_solved = self.challenge.is_solved(&Solution {
             secret: &secret,
-            event: arrival.event,
-            visitor: arrival.visitor,
+            event: attempt.event,
+            visitor: attempt.visitor,
             hardness,
             answer: &message.proof_of_work,
             now_ms,
@@ -176,8 +175,8 @@ impl Partners {
         if is_solved {
             return None;
         }
-        let (event, visitor) = (arrival.event, arrival.visitor);
-        let challenge = self.challenge.ask(&secret, event, visitor, now_ms);
+        let (event, visitor) = (attempt.event, attempt.visitor);
+        let challenge = self.challenge.issue(&secret, event, visitor, now_ms);
         Some(SessionChallenge { challenge, hardness: hardness.into(), ..SessionChallenge::default() })
     }
 }

@@ -1,6 +1,6 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
-use onsale_core::ids::{BuyerId, HoldId};
+use onsale_core::ids::{BuyerId, HoldId, SaleId};
 use onsale_core::price::ShortString;
 use onsale_domain::command::Service;
 use onsale_domain::exchanges::waitlist::Wanted;
@@ -21,15 +21,12 @@ pub(crate) async fn named_join(port: &Port, call: &Call, join: &pb::JoinRequest)
     if ![0, join.holders.len()].contains(&(join.party_size as usize)) {
         violations.add("party_size", "must be the number of holders, or 0");
     }
+    let event_id = SaleId(join.event_id);
     let mut holders = Vec::new();
     for (_, person) in violations.finish(people).map_err(status::bad_request)? {
-        holders.push(seal_person(port, call, join.event_id, &person).await?);
+        holders.push(seal_person(port, call, event_id, &person).await?);
     }
-    Ok(EncryptedCommand {
-        event_id: join.event_id,
-        key: None,
-        service: Service::JoinWithNames { visitor, class, holders },
-    })
+    Ok(EncryptedCommand { event_id, key: None, service: Service::JoinWithNames { visitor, class, holders } })
 }
 
 pub(crate) async fn waitlist_entry(
@@ -43,9 +40,10 @@ pub(crate) async fn waitlist_entry(
     let reservation = (!join.hold_id.is_empty()).then(|| reservation(&join, party, &mut violations));
     let person = violations.notification_contact("contact", &join.contact.unwrap_or_default());
     let person = violations.finish(person).map_err(status::bad_request)?;
-    let contact = seal_person(port, call, join.event_id, &person).await?;
+    let event_id = SaleId(join.event_id);
+    let contact = seal_person(port, call, event_id, &person).await?;
     Ok(EncryptedCommand {
-        event_id: join.event_id,
+        event_id,
         key: None,
         service: match reservation {
             Some((hold, buyer, wanted)) => Service::WaitForTickets { hold, buyer, contact, is_verified, wanted },
@@ -56,7 +54,7 @@ pub(crate) async fn waitlist_entry(
 
 fn reservation(join: &pb::JoinWaitlistRequest, tickets: u8, violations: &mut Violations) -> (HoldId, BuyerId, Wanted) {
     let hold = violations.uuid("hold_id", &join.hold_id);
-    // A long hold without a buyer would count as a reservation of the box office.
+    // The buyer defaults to the hold's ID. A long hold without a buyer would count as the box office's reservation.
     let buyer = match violations.buyer("buyer", &join.buyer) {
         0 => hold,
         key => key,

@@ -1,7 +1,6 @@
 //! Reads the state of waiting rooms and the queue positions of visitors, from the local replica or from a peer.
 //!
-//! A `Place` is a queue position, and `flow` is the rate of admissions. `planted` enables a deliberate bug for mutation
-//! tests.
+//! A `Place` is a queue position. `planted` enables a deliberate bug for mutation tests.
 
 use std::sync::Arc;
 
@@ -43,8 +42,7 @@ impl Rooms {
         sale: SaleId,
         deadline: Instant,
     ) -> Result<pb::GetRoomResponse, Status> {
-        let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
-        let replica = match location.await? {
+        let replica = match reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let message = pb::GetRoomRequest { event_id: sale.0 };
@@ -54,8 +52,8 @@ impl Rooms {
         let report = reads::await_local(deadline, replica.room()).await?;
         let view = report.ok_or_else(|| status::refused(Rejection::NoRoom))?.room;
         let room = reads::await_local(deadline, replica.read_now(overview::read)).await?;
-        let flow = self.waits.flow(sale, Instant::now(), view.census.released);
-        Ok(pb::GetRoomResponse { room: room.map(|room| overview::with_view(room, &view, flow)) })
+        let admission_rate = self.waits.flow(sale, Instant::now(), view.census.released);
+        Ok(pb::GetRoomResponse { room: room.map(|room| overview::with_view(room, &view, admission_rate)) })
     }
 
     /// Returns the visitors' queue positions from any replica.
@@ -123,7 +121,6 @@ impl Rooms {
         }
     }
 
-    /// Returns the visitors' queue positions with the given consistency.
     pub async fn read(
         &self,
         reader: ReaderIdentity,
@@ -143,8 +140,8 @@ impl Rooms {
                 let places = reads::await_local(deadline, replica.queue_positions(keys)).await?;
                 let places = places.ok_or_else(|| status::refused(Rejection::NoRoom))?;
                 let (now, released) = (Instant::now(), places.room.census.released);
-                let flow = self.waits.flow(sale, now, released);
-                let position = |status| position::place(&places.room, flow, reader.partner, status);
+                let admission_rate = self.waits.flow(sale, now, released);
+                let position = |status| position::place(&places.room, admission_rate, reader.partner, status);
                 let mut positions: Vec<_> = places.statuses.iter().copied().map(position).collect();
                 if let Some((at, visitor)) = sample
                     && let Some(place) = positions.get(at)
@@ -161,7 +158,6 @@ impl Rooms {
     }
 }
 
-/// Reads places from another node.
 async fn read_remote(
     channel: PeerChannel,
     reader: ReaderIdentity,
@@ -172,14 +168,9 @@ async fn read_remote(
 ) -> Result<Vec<pb::Place>, Status> {
     let message = StatusManyRequest {
         event_id: sale.0,
-        visitors: visitors.into_iter().map(encode_id).collect(),
+        visitors: visitors.into_iter().map(|visitor| crate::output::id(visitor.0)).collect(),
         linearizable: consistency == Consistency::Linearizable,
     };
     let response = peer::forward(channel, message, reader, deadline).await?;
     Ok(response.places)
-}
-
-/// Encodes a visitor's ID for a message.
-pub(crate) fn encode_id(visitor: VisitorId) -> bytes::Bytes {
-    visitor.0.to_be_bytes().to_vec().into()
 }

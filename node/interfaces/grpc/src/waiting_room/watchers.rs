@@ -53,42 +53,34 @@ impl Watchers {
     ) -> watch::Receiver<Place> {
         let (sender, receiver) = watch::channel(current);
         let key = (sale, reader.partner.0);
-        let mut lists = self.lock();
+        let mut lists = lock(&self.0);
         let list = lists.entry(key).or_insert_with(|| {
             let list = Arc::new(WatchList::default());
             tokio::spawn(poll(self.clone(), list.clone(), rooms.clone(), reader, sale));
             list
         });
-        list.lock().push(Watch { visitor, sender });
+        lock(&list.watches).push(Watch { visitor, sender });
         receiver
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Key, Arc<WatchList>>> {
-        lock(&self.0)
     }
 }
 
 impl WatchList {
-    fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Watch>> {
-        lock(&self.watches)
-    }
-
     /// Empties the list, and returns the entries whose stream is still open.
     fn take(&self) -> Vec<Watch> {
-        let mut watches = std::mem::take(&mut *self.lock());
+        let mut watches = std::mem::take(&mut *lock(&self.watches));
         watches.retain(|it| !it.sender.is_closed());
         watches
     }
 
     fn put_back(&self, mut watches: Vec<Watch>) {
-        let mut newer = self.lock();
+        let mut newer = lock(&self.watches);
         watches.append(&mut newer);
         *newer = watches;
     }
 }
 
 /// Polls the list's visitors until it stays empty.
-async fn poll(lists: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: ReaderIdentity, sale: SaleId) {
+async fn poll(watchers: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: ReaderIdentity, sale: SaleId) {
     let mut idle_polls = 0;
     let mut answered_at = Instant::now();
     loop {
@@ -125,8 +117,8 @@ async fn poll(lists: Watchers, list: Arc<WatchList>, rooms: Rooms, reader: Reade
         if answered_at.elapsed() < UNANSWERED_MAX && staleness::check(&rooms.port, sale).is_ok() {
             list.put_back(watches);
         }
-        let mut lists = lists.lock();
-        if idle_polls >= IDLE_POLLS_MAX && list.lock().is_empty() {
+        let mut lists = lock(&watchers.0);
+        if idle_polls >= IDLE_POLLS_MAX && lock(&list.watches).is_empty() {
             lists.remove(&(sale, reader.partner.0));
             return;
         }

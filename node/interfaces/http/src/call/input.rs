@@ -30,22 +30,22 @@ impl FromRequest for Body {
     }
 }
 
-/// Reads a body of at most `max` bytes.
 pub(super) async fn read_body(
     request: &HttpRequest,
     mut payload: Payload,
-    max: usize,
+    max_bytes: usize,
     timeout: Duration,
 ) -> Result<Bytes, Problem> {
     let too_large = || {
-        Problem::new(Reason::TooLarge, format!("the request body must not exceed {max} bytes")).with("max_bytes", max)
+        Problem::new(Reason::TooLarge, format!("the request body must not exceed {max_bytes} bytes"))
+            .with("max_bytes", max_bytes)
     };
     // Bodies are never decompressed, because a small one could expand to a huge one.
     if header(request, "content-encoding").is_some_and(is_compression) {
         return Err(Problem::bad_request("content-encoding: send the body uncompressed"));
     }
     let content_length = header(request, "content-length").and_then(|n| n.parse().ok());
-    if content_length.is_some_and(|length: usize| length > max) {
+    if content_length.is_some_and(|length: usize| length > max_bytes) {
         return Err(too_large());
     }
     let collect = async {
@@ -53,7 +53,7 @@ pub(super) async fn read_body(
         while let Some(chunk) = payload.next().await {
             let chunk =
                 chunk.map_err(|error| Problem::bad_request(format!("cannot read the request body: {error}")))?;
-            if body.len() + chunk.len() > max {
+            if body.len() + chunk.len() > max_bytes {
                 return Err(too_large());
             }
             body.extend_from_slice(&chunk);

@@ -201,11 +201,11 @@ impl Recorder {
         self.author.set_recorded();
         let node = Arc::clone(&self.node);
         let call = format!("{} {}", self.method, self.path);
-        let pending = self.pending.clone().inspect(|it| it.set_owed(true));
+        let pending = self.pending.clone().inspect(|it| it.set_entry_missing(true));
         Some(self.runtime.spawn(author::scope(Some(author), async move {
             let recorded = node.record_call().await;
             if let Some(pending) = pending {
-                pending.set_owed(recorded.is_err());
+                pending.set_entry_missing(recorded.is_err());
             }
             let warn =
                 |error: &MapFailure| tracing::warn!(call, why = %error, "cannot write the audit record of a request yet");

@@ -12,9 +12,9 @@ use crate::state::AppState;
 
 pub(crate) const RELOAD_QUERY: &str = "outcome";
 
-pub async fn show(request: &HttpRequest, app: &AppState, payment: PaymentId, has_left: bool) -> Response {
+pub async fn show(request: &HttpRequest, app: &AppState, payment: PaymentId, has_given_up: bool) -> Response {
     let mut found = app.run(|admin| async move { admin.money.payment_return(payment).await }).await?;
-    if has_left && found.outcome == Outcome::Awaited {
+    if has_given_up && found.outcome == Outcome::Awaited {
         found.outcome = Outcome::Cancelled;
     }
     let pages = pages_for(request, app, "");

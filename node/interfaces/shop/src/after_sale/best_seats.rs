@@ -1,6 +1,7 @@
 //! Finds the best available seats for an exchange. The engine does this only for a hold, which would require admission
 //! through the waiting room.
 
+use crate::plan::stage_distance;
 use crate::prelude::*;
 
 /// The buyer's request, and the seats that can satisfy it.
@@ -14,7 +15,6 @@ pub struct Search<'a> {
     pub is_own: &'a dyn Fn(api::SeatRef) -> bool,
 }
 
-/// A seat's attributes and its ID.
 type RowSeat<'a> = (&'a api::Seat, api::SeatRef);
 
 /// Ranks a run of adjacent seats. The fields are compared in order, and the lowest rank wins.
@@ -43,7 +43,6 @@ impl Search<'_> {
         (found.len() == quantity).then_some(found)
     }
 
-    /// Returns the best run of `size` adjacent seats that are not in `found`.
     fn adjacent(&self, size: usize, found: &[api::SeatRef]) -> Option<Vec<api::SeatRef>> {
         let Search { map, wanted, .. } = *self;
         // If the party splits, only its first group needs a wheelchair seat.
@@ -96,13 +95,12 @@ impl Search<'_> {
         {
             return None;
         }
-        let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
         Some(Rank {
             changed_seats: run.iter().filter(|(_, id)| !(self.is_own)(*id)).count(),
             wheelchair_seats,
             has_restricted_view: seats().any(|seat| seat.restricted_view),
             leaves_single_seat,
-            stage_distance: seats().map(|seat| (seat.x - x).hypot(seat.y - y)).sum(),
+            stage_distance: stage_distance(map, seats()),
         })
     }
 }

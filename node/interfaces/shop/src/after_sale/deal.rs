@@ -19,7 +19,6 @@ pub struct Purchase {
     pub link: OrderLink,
     /// The order whose tickets are exchanged.
     pub old: Option<OrderLink>,
-    /// Whether the new seats are held during the payment.
     pub is_reserved: bool,
 }
 
@@ -82,9 +81,9 @@ impl Purchase {
         let link = self.link;
         let is_chosen = |provider: &api::ProviderOffer| provider.name == cx.value("provider");
         if due > 0 && !providers(sale).iter().any(is_chosen) {
-            return Err(Error::Invalid(cx.t("checkout.no_provider").into()));
+            return Err(cx.invalid("checkout.no_provider"));
         }
-        let return_url = cx.absolute_url(format!("/deal/{}", cx.seal("deal", self, u64::MAX)));
+        let return_url = cx.absolute_url(format!("/deal/{}", cx.seal("deal", self)));
         contact.order_url = cx.absolute_url(link.path(cx));
         let order = api::StartPaymentRequest {
             event_id: link.event_id,
@@ -118,10 +117,10 @@ impl Purchase {
         }
         let url = sandbox::payment_url(cx, link.event_id, &payment, &return_url);
         if url.is_empty() {
-            return Err(Error::Invalid(cx.t("after.unsupported").into()));
+            return Err(cx.invalid("after.unsupported"));
         }
         let open = OpenPayment { link, page: page_hash(cx), url };
-        let cookie = cx.seal("open deal", &open, payment.pay_until_ms);
+        let cookie = cx.seal_until("open deal", &open, payment.pay_until_ms);
         cx.set_cookie(COOKIE, &cookie, Some(COOKIE_LIFETIME));
         Ok(Response::redirect(&open.url))
     }
@@ -161,7 +160,6 @@ pub(crate) async fn resume_card(cx: &Context) -> Option<Markup> {
     Some(html! { div.card { p { (hint) } a.button.primary.wide id="resume" href=(url) { (label) } } })
 }
 
-/// Renders the quoted amounts as hidden fields, and the choice of provider if there is one.
 pub fn fields(cx: &Context, sale: &Sale, due: i64, refund: i64) -> Markup {
     let providers = &providers(sale);
     html! {

@@ -83,7 +83,7 @@ async fn propose(change: &OrderChange<'_>, new: &NewPlaces) -> Result<String, Er
     let proposal = new.propose(change).await?;
     quote(change, &proposal).await?;
     let value = (change.order.link.order_id, proposal);
-    let token = change.cx.seal("exchange", &value, u64::MAX);
+    let token = change.cx.seal("exchange", &value);
     Ok(change.path(&format!("/exchange/{token}")))
 }
 
@@ -158,9 +158,7 @@ pub(crate) async fn confirm_date(cx: Context) -> Reply {
             Err(error) => Err(error),
         };
         let result = result.map_err(|error| match error {
-            Error::Refused(refusal) if refusal.is("NAMES_DIFFER") => {
-                Error::Invalid(cx.t("after.exchange.other_names").into())
-            }
+            Error::Refused(refusal) if refusal.is("NAMES_DIFFER") => cx.invalid("after.exchange.other_names"),
             other => other,
         });
         if let Some(response) = change.ok_or_show_error(result)? {
@@ -219,7 +217,6 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
     Ok(quote_form(change, sale, &proposal.places, tickets, &quote))
 }
 
-/// Renders the old tickets at `places`, and the form that exchanges them for `tickets` of `sale`.
 fn quote_form(
     change: &OrderChange<'_>,
     sale: &Sale,
@@ -273,7 +270,7 @@ fn quote_form(
 }
 
 fn limit_exchanges(change: &OrderChange<'_>) -> Result<(), Error> {
-    sign_in::limit_inbox(change.cx, &EXCHANGES, &change.order.contact.mail).map(drop)
+    sign_in::limit_mailbox(change.cx, &EXCHANGES, &change.order.contact.mail).map(drop)
 }
 
 async fn submit(change: &OrderChange<'_>, proposal: &Proposal) -> Reply {

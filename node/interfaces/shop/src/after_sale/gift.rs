@@ -30,10 +30,10 @@ pub async fn page(cx: Context) -> Reply {
     }
     // Recipients enter their own document when they accept.
     let offer = api::SaleOffer { real_names: false, ..api::SaleOffer::clone(&sale.offer) };
-    let person = Person { cx: &cx, offer: &offer };
+    let person = Person { cx: &cx, offer: &offer, is_visitor: false };
     let mut form = html! {
         h2 { (cx.t("after.give.who")) }
-        (person.fields(false))
+        (person.fields())
         button.button.primary.wide id="continue" { (cx.t("after.continue")) }
     };
     // The first submission leads to the review, whose buttons post the step `give` or `edit`.
@@ -75,7 +75,7 @@ pub async fn recall(cx: Context) -> Reply {
             ..Default::default()
         };
         let result = match cx.call(request).await {
-            Err(refusal) if refusal.is("NOT_ON_OFFER") => Err(Error::Invalid(cx.t("gift.too_late").into())),
+            Err(refusal) if refusal.is("NOT_ON_OFFER") => Err(cx.invalid("gift.too_late")),
             result => result.map_err(Error::from),
         };
         if change.ok_or_show_error(result)?.is_none() {
@@ -89,7 +89,7 @@ fn review(cx: &Context, recipient: &api::Contact) -> Markup {
     html! {
         h2 { (cx.t("after.give.check")) }
         ul.facts {
-            li { (ui::icon("user")) span { (recipient.name) } }
+            (ui::fact("user", &recipient.name))
             li { (ui::icon("mail")) span { b { (recipient.mail) } } }
         }
         (ui::notice(Tone::Info, cx.t("gift.review")))

@@ -15,7 +15,7 @@ use crate::offer::Sale;
 use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
 use crate::plan::availability::Availability;
-use crate::plan::{Plan, plan};
+use crate::plan::{Plan, plan, seats_of_runs};
 use crate::prelude::*;
 
 /// An exchange that the buyer has not confirmed yet.
@@ -49,13 +49,13 @@ impl NewPlaces {
         let (cx, event_id) = (change.cx, sale.event.event_id);
         change.check_own(places)?;
         if !places.iter().all(|place| change.order.actions(*place).can_exchange) {
-            return Err(Error::Invalid(cx.t("after.not_possible").into()));
+            return Err(cx.invalid("after.not_possible"));
         }
-        let own_ms = places.iter().filter_map(|place| change.order.ticket(*place)).map(|it| it.slot_starts_ms).max();
-        let own_day = own_ms.map(|at_ms| crate::format::zoned(at_ms as i64, &sale.event.time_zone).date());
-        let sale = crate::offer::on_day(cx, sale, own_day).await?;
+        let slot_ms = places.iter().filter_map(|place| change.order.ticket(*place)).map(|it| it.slot_starts_ms).max();
+        let slot_day = slot_ms.map(|at_ms| crate::format::zoned(at_ms as i64, &sale.event.time_zone).date());
+        let sale = crate::offer::on_day(cx, sale, slot_day).await?;
         let request = api::GetInventoryRequest { event_id, trip: None, slot_day: Some(sale.day.clone()) };
-        let mut inventory = cx.cached(request, 1).await?;
+        let mut inventory = cx.cached(request, TtlSecs(1)).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
             let names = &sale.offer.section_names;
@@ -70,29 +70,21 @@ impl NewPlaces {
             }
         }
         let place = *tickets.first().ok_or_else(|| Refusal::new("ADDITION_ALONE"))?;
-        let first = change.order.ticket(place).cloned().unwrap_or_default();
-        let mut trip = first.trip.clone();
+        let first_ticket = change.order.ticket(place).cloned().unwrap_or_default();
+        let mut trip = first_ticket.trip.clone();
         if let Some(trip) = &mut trip {
             if cx.has("from") {
                 (trip.from_stop, trip.to_stop) = (cx.value("from").into(), cx.value("to").into());
             }
             let request = api::GetInventoryRequest { event_id, trip: Some(trip.clone()), slot_day: None };
-            inventory = match cx.cached(request, 1).await {
+            inventory = match cx.cached(request, TtlSecs(1)).await {
                 // The engine rejected the stops. The form reports an empty inventory as an invalid trip.
                 Err(refusal) if !refusal.is_unavailable() => Arc::default(),
                 result => result?,
             };
         }
-        Ok(NewPlaces {
-            tickets,
-            add_ons,
-            first_ticket: first,
-            section: section_of(place),
-            trip,
-            inventory,
-            plan: plan(cx, event_id).await?,
-            sale,
-        })
+        let (section, plan) = (section_of(place), plan(cx, event_id).await?);
+        Ok(NewPlaces { sale, tickets, add_ons, first_ticket, section, trip, inventory, plan })
     }
 
     /// Returns whether the buyer picks from the seat map. For trips, time slots and passes, they choose from a list of
@@ -117,7 +109,6 @@ impl NewPlaces {
         self.plan.rows(section).next().is_some()
     }
 
-    /// Renders the form, which posts to `url`.
     pub async fn form(&self, change: &OrderChange<'_>, url: &str) -> Result<Markup, Error> {
         let (cx, event_id) = (change.cx, self.sale.event.event_id);
         // Only the quote knows which discounts carry over. Trips are listed without prices.
@@ -184,7 +175,6 @@ impl NewPlaces {
         sections
     }
 
-    /// Renders the available sections as radio buttons, below a selector for the day or the stops.
     fn section_form(&self, change: &OrderChange<'_>, url: &str) -> Markup {
         let (cx, event) = (change.cx, &self.sale.event);
         let zone = &event.time_zone;
@@ -287,7 +277,7 @@ impl NewPlaces {
             let line = choice.lines().pop().and_then(|line| line.line).filter(|_| choice.count() == quantity);
             return line.ok_or_else(|| Error::Invalid(cx.tn("after.exchange.exactly", quantity)));
         }
-        let section = cx.number("section").ok_or_else(|| Error::Invalid(cx.t("after.exchange.choose").into()))?;
+        let section = cx.number("section").ok_or_else(|| cx.invalid("after.exchange.choose"))?;
         Ok(if self.is_seated(section) {
             Line::BestAvailable(api::BestAvailable {
                 quantity,
@@ -321,10 +311,7 @@ impl NewPlaces {
             let mut old = self.tickets.iter().filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
             old.any(|it| it.row == row.label && it.first == seat.number)
         };
-        let seats =
-            change.order.order.seats.iter().flat_map(|run| {
-                (run.first..run.first + run.count).map(|seat| api::SeatRef { section: run.section, seat })
-            });
+        let seats = seats_of_runs(&change.order.order.seats);
         seats.filter(|seat| self.plan.seat(*seat).is_some_and(is_exchanged)).collect()
     }
 
@@ -349,7 +336,7 @@ impl NewPlaces {
             },
             is_own: &|place| self.included_seats(place).any(|it| own.contains(&it)),
         };
-        search.find().ok_or_else(|| Error::Invalid(cx.t("after.exchange.no_seats").into()))
+        search.find().ok_or_else(|| cx.invalid("after.exchange.no_seats"))
     }
 }
 

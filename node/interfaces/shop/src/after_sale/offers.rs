@@ -1,5 +1,5 @@
-//! Lists an event's resale offers, and sells one. An offer is *taken* while another buyer is paying for it,
-//! or has a `turn` at it.
+//! Lists an event's resale offers, and sells one. An offer is *taken* while another buyer is paying for it, or while it
+//! is reserved for somebody who is waiting (their *turn*).
 
 use super::deal::{self, Purchase};
 use super::{Person, quoted_amount, totals};
@@ -24,7 +24,7 @@ pub async fn list(cx: Context) -> Reply {
     let (mut pages, mut cursor) = (Vec::new(), String::new());
     while pages.is_empty() || !cursor.is_empty() && pages.len() < READS_MAX {
         let request = api::ListOffersRequest { event_id, from: cursor, ..Default::default() };
-        let page = cx.cached(request, 1).await?;
+        let page = cx.cached(request, TtlSecs(1)).await?;
         cursor = page.next.clone();
         pages.push(page);
     }
@@ -39,7 +39,7 @@ pub async fn list(cx: Context) -> Reply {
         (ui::event_header(&cx, &sale.event))
         @if offers.is_empty() {
             (ui::empty_state("tag", cx.t("after.offers.none"), html! {
-                a.button href=(cx.url(format!("/e/{event_id}"))) { (cx.t("after.offers.event")) }
+                a.button href=(cx.event_url(event_id)) { (cx.t("after.offers.event")) }
             }))
         } @else {
             p.muted { (cx.t("after.offers.hint")) }
@@ -70,12 +70,12 @@ async fn must_queue(cx: &Context, event_id: u64) -> Result<bool, Error> {
 pub async fn page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let sale = offer::from_path(&cx).await?;
-    let person = Person { cx: &cx, offer: &sale.offer };
+    let person = Person { cx: &cx, offer: &sale.offer, is_visitor: true };
     // A buyer who has already started this purchase is offered to resume it, and need not queue again.
     let resumption = deal::resume_card(&cx).await;
-    let own = own_turn(&cx, event_id).await?;
+    let reserved = reserved_offer(&cx, event_id).await?;
     if resumption.is_none()
-        && own.is_none()
+        && reserved.is_none()
         && must_queue(&cx, event_id).await?
         && let Gate::Queue(path) = queue::gate(&cx, event_id).await?
     {
@@ -83,41 +83,43 @@ pub async fn page(cx: Context) -> Reply {
     }
     let mut error = None;
     if cx.is_post() && resumption.is_none() {
-        match buy(&cx, &sale, &person, own.is_some()).await {
+        match buy(&cx, &sale, &person, reserved.is_some()).await {
             Ok(response) => return Ok(response),
             Err(failure) => error = Some(cx.form_error_message(failure)?),
         }
     }
-    let main =
-        if let Some(resumption) = resumption { resumption } else { form(&cx, &sale, &person, own.as_ref()).await? };
+    let main = if let Some(resumption) = resumption {
+        resumption
+    } else {
+        form(&cx, &sale, &person, reserved.as_ref()).await?
+    };
     let title = cx.t("after.offers.checkout");
     let body = html! {
         h1 { (title) }
         (ui::event_header(&cx, &sale.event))
-        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (ui::error_notice(error.as_deref()))
         (main)
-        p { a.button.quiet href=(cx.url(format!("/e/{event_id}/resale"))) { (ui::icon("left")) (cx.t("after.offers.all")) } }
+        (ui::back_link(&cx.url(format!("/e/{event_id}/resale")), cx.t("after.offers.all")))
     };
-    Page::new(&cx, title).event(event_id).narrow().status(if error.is_some() { 422 } else { 200 }).show(body).await
+    Page::new(&cx, title).event(event_id).narrow().rejected_if(error.is_some()).show(body).await
 }
 
-/// Returns the page's offer if it is reserved for this visitor.
-async fn own_turn(cx: &Context, event_id: u64) -> Result<Option<api::Offer>, Error> {
+async fn reserved_offer(cx: &Context, event_id: u64) -> Result<Option<api::Offer>, Error> {
     let Some(buyer) = turn::buyer(cx, event_id) else {
         return Ok(None);
     };
     Ok(turn::offers(cx, event_id, buyer).await?.into_iter().find(|offer| offer.ticket == cx.param("ticket")))
 }
 
-async fn form(cx: &Context, sale: &Sale, person: &Person<'_>, own: Option<&api::Offer>) -> Result<Markup, Error> {
+async fn form(cx: &Context, sale: &Sale, person: &Person<'_>, reserved: Option<&api::Offer>) -> Result<Markup, Error> {
     let (event, event_id, ticket) = (&sale.event, sale.event.event_id, cx.param("ticket"));
     // Offers can only be listed, so start the list at this ticket and check the first entry.
     let request = api::ListOffersRequest { event_id, from: ticket.into(), ..Default::default() };
-    let page = match cx.cached(request, 1).await {
+    let page = match cx.cached(request, TtlSecs(1)).await {
         Err(refusal) if refusal.is("BAD_REQUEST") => return Err(Error::NotFound),
         result => result?,
     };
-    let Some(offer) = own.or(page.offers.first()).filter(|offer| offer.ticket == ticket) else {
+    let Some(offer) = reserved.or(page.offers.first()).filter(|offer| offer.ticket == ticket) else {
         return Ok(html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } });
     };
     let plan = plan(cx, event_id).await?;
@@ -130,12 +132,12 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>, own: Option<&api::
         @if offer.is_taken && !cx.is_post() { (ui::notice(Tone::Warning, cx.explain(&Refusal::new("OFFER_TAKEN")))) }
         section.card {
             h2 { (cx.t("checkout.your_details")) }
-            (person.fields(true))
+            (person.fields())
             (opt_in)
             (deal::fields(cx, sale, offer.total, 0))
         }
         (questionnaire(cx, sale, &offer.ticket_type, &answers).render(cx, |_| cx.is_post()))
-        @if own.is_some() { input type="hidden" name=(turn::FIELD) value=(cx.value(turn::FIELD)); }
+        @if reserved.is_some() { input type="hidden" name=(turn::FIELD) value=(cx.value(turn::FIELD)); }
         input type="hidden" name="type" value=(offer.ticket_type);
         section.card {
             h2 { (cx.t("checkout.summary")) }
@@ -181,7 +183,7 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>, has_turn: bool) -> 
     let questions = questionnaire(cx, sale, cx.value("type"), &answers);
     contact.answers = questions.check(cx, |_, _| is_valid = false);
     if !is_valid {
-        return Err(Error::Invalid(cx.t("questions.check").into()));
+        return Err(cx.invalid("questions.check"));
     }
     // A purchase that costs no real money could be used to flood a mailbox.
     if price == 0 || sale.event.test_mode {

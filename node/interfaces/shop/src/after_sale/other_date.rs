@@ -82,7 +82,6 @@ pub(crate) fn choice_url(change: &OrderChange<'_>, places: &[u32], event_id: u64
     change.cx.url(change.path(&path))
 }
 
-/// Renders the dates of the series that are on sale, with `chosen` marked.
 pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> Markup {
     let (cx, own) = (change.cx, &change.sale.event);
     if own.series_id == 0 {
@@ -95,7 +94,7 @@ pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> 
         page_size: DATES_MAX,
         ..Default::default()
     };
-    let found = cx.cached(request, 10).await.unwrap_or_default();
+    let found = cx.cached(request, TtlSecs(10)).await.unwrap_or_default();
     let listed = found.events.iter().filter(|event| {
         let is_on_sale = event.phase() == api::EventPhase::Open && !event.sold_out && event.test_mode == own.test_mode;
         is_on_sale || [own.event_id, chosen].contains(&event.event_id)
@@ -129,7 +128,7 @@ pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> 
 pub async fn enter(cx: &Context, event_id: u64, url: &str) -> Result<Gate, Error> {
     let gate = gate(cx, event_id).await?;
     if matches!(gate, Gate::Queue(_)) {
-        let token = cx.seal(QUEUE_COOKIE, &(event_id, url), u64::MAX);
+        let token = cx.seal(QUEUE_COOKIE, &(event_id, url));
         cx.set_cookie(QUEUE_COOKIE, &token, Some(COOKIE_LIFETIME));
     }
     Ok(gate)
@@ -137,9 +136,9 @@ pub async fn enter(cx: &Context, event_id: u64, url: &str) -> Result<Gate, Error
 
 /// Sends a buyer who has queued for an exchange back to it, once.
 pub(crate) fn resume_exchange(cx: &Context, event_id: u64) -> Option<Response> {
-    let (queued_for, url): (u64, String) = cx.unseal(QUEUE_COOKIE, cx.cookie(QUEUE_COOKIE)?).ok()?;
+    let (queued_for, url): (u64, String) = cx.sealed_cookie(QUEUE_COOKIE)?;
     (queued_for == event_id && !cx.is_post()).then(|| {
-        cx.set_cookie(QUEUE_COOKIE, "", Some(Duration::ZERO));
+        cx.delete_cookie(QUEUE_COOKIE);
         Response::redirect(&url)
     })
 }
@@ -157,8 +156,8 @@ pub(crate) async fn last_choice(change: &OrderChange<'_>) -> Option<(HeldChoice,
 async fn new_order(change: &OrderChange<'_>, event_id: u64) -> OrderLink {
     let (cx, old) = (change.cx, change.order.link);
     let mut link = old.related(event_id, &cx.idempotency_key("exchange"));
-    for _ in 0..checkout::RETURNS_MAX {
-        if !(reservation::read(cx, link).await).is_err_and(|it| it.is("HOLD_RELEASED")) {
+    for _ in 0..checkout::RESUBMISSIONS_MAX {
+        if !reservation::read(cx, link).await.is_err_and(|it| it.is("HOLD_RELEASED")) {
             break;
         }
         link = old.related(event_id, &checkout::next_key(cx, &link.order_id));
@@ -202,7 +201,7 @@ pub async fn hold(change: &OrderChange<'_>, new: &NewPlaces, pass: Option<Pass>)
         reservation::release(cx, link).await;
         return Err(refusal.into());
     }
-    let token = cx.seal(PURPOSE, &choice, u64::MAX);
+    let token = cx.seal(PURPOSE, &choice);
     cx.set_cookie(CHOICE_COOKIE, &token, Some(COOKIE_LIFETIME));
     Ok(change.path(&format!("/exchange-date/{token}")))
 }
@@ -216,7 +215,7 @@ fn check_names(change: &OrderChange<'_>, places: &[u32], pass: &Pass) -> Result<
     };
     let mut tickets = places.iter().filter_map(|place| change.order.ticket(*place));
     if pass.is_binding && !tickets.all(is_named) {
-        return Err(Error::Invalid(change.cx.t("after.exchange.other_names").into()));
+        return Err(change.cx.invalid("after.exchange.other_names"));
     }
     Ok(())
 }

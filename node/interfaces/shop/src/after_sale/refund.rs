@@ -167,9 +167,7 @@ async fn cancel_season(change: &OrderChange<'_>, refunds: &[DateRefund]) -> Resu
         ..Default::default()
     };
     match cx.call(request).await {
-        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => {
-            Err(Error::Invalid(cx.t("after.return.season_refused").into()))
-        }
+        Err(refusal) if refusal.is("REFUND_TOO_SMALL") => Err(cx.invalid("after.return.season_refused")),
         result => Ok(result.map(drop)?),
     }
 }

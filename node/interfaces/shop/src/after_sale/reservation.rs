@@ -47,7 +47,6 @@ pub async fn reserve(
     }
 }
 
-/// Returns the request that holds the proposed seats with the old tickets' types.
 pub async fn request(
     change: &OrderChange<'_>,
     proposal: &Proposal,
@@ -66,7 +65,6 @@ pub async fn request(
             tickets: vec![api::TicketCount { ticket_type, count: 1 }],
         })
     };
-    // Pair each old ticket's position in the order (its `place`) with its new seat.
     let pairs = proposal.places.iter().zip(&proposal.seats);
     let Some(lines) = pairs.map(line).collect() else {
         return Err(Refusal::new("UNKNOWN_TICKET").into());

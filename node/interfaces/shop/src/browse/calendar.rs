@@ -17,7 +17,7 @@ pub async fn order(cx: Context) -> Reply {
     event_calendar(&cx, order.link.event_id, &order.tickets).await
 }
 
-/// Returns the entries that an email about these tickets has.
+/// Returns the same calendar entries as an email about these tickets.
 async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) -> Reply {
     let request = api::GetOfferRequest {
         event_id,
@@ -26,11 +26,11 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
         slot_day: Some(String::new()),
         ..Default::default()
     };
-    let response = cx.cached(request, 1).await?;
+    let response = cx.cached(request, TtlSecs(1)).await?;
     let event = response.event.as_ref().ok_or(Error::NotFound)?;
     // An archived event reports no ID.
     let id = response.offer.as_ref().map(|it| it.calendar_id.clone()).filter(|it| !it.is_empty());
-    let id = id.unwrap_or_else(|| own_id(cx, "event", event_id));
+    let id = id.unwrap_or_else(|| fallback_id(cx, "event", event_id));
     let address = match &event.listing {
         Some(listing) if event.address.is_empty() => cx.name(event, &listing.city),
         _ => event.address.as_str(),
@@ -51,7 +51,7 @@ pub(crate) async fn sale_opening(cx: Context) -> Reply {
     let sale = offer::from_path(&cx).await?;
     let event = &sale.event;
     let opening = Visit::of_event(event.sale_opens_at_ms as i64, 0);
-    let entry = (opening.starts_ms != 0).then(|| (own_id(&cx, "sale", event.event_id), opening));
+    let entry = (opening.starts_ms != 0).then(|| (fallback_id(&cx, "sale", event.event_id), opening));
     let calendar = Calendar {
         entries: Vec::from_iter(entry),
         title: &cx.tf("browse.reminder.entry", &[("title", &cx.title(event))]),
@@ -61,7 +61,7 @@ pub(crate) async fn sale_opening(cx: Context) -> Reply {
     download(&cx, event, "sale", calendar)
 }
 
-fn own_id(cx: &Context, name: &str, event_id: u64) -> String {
+fn fallback_id(cx: &Context, name: &str, event_id: u64) -> String {
     format!("{name}-{event_id}@{}", cx.origin().rsplit('/').next().unwrap_or_default())
 }
 

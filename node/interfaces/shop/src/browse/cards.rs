@@ -3,11 +3,6 @@
 use super::{media, status};
 use crate::prelude::*;
 
-pub(crate) fn event_url(cx: &Context, event: &api::Event) -> String {
-    cx.url(format!("/e/{}", event.event_id))
-}
-
-/// Returns a titled row of cards, or nothing if there are no events.
 pub(crate) fn carousel(cx: &Context, title: &str, more_url: Option<String>, events: &[&api::Event]) -> Markup {
     html! {
         @if !events.is_empty() {
@@ -34,7 +29,7 @@ fn card(cx: &Context, event: &api::Event) -> Markup {
             (media::cover(cx, event, "lazy"))
             (ui::date_tile(cx, event))
             div.body {
-                h3 { a href=(event_url(cx, event)) { (cx.title(event)) } }
+                h3 { a href=(cx.event_url(event.event_id)) { (cx.title(event)) } }
                 p.muted { (when_and_where(cx, event)) }
                 div.row {
                     @if let Some(price) = status::price(cx, event) { p.price { (price) } }
@@ -56,12 +51,11 @@ pub(crate) fn when_and_where(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-/// Returns one linked row of a `ul.list`, with the event's status and price after `label`.
 pub fn row(cx: &Context, event: &api::Event, label: Markup) -> Markup {
     html! {
         li.event-row {
             (ui::date_tile(cx, event))
-            a.grow href=(event_url(cx, event)) { (label) }
+            a.grow href=(cx.event_url(event.event_id)) { (label) }
             div.end {
                 @if let Some(price) = status::price(cx, event) { span.price { (price) } }
                 (status::badges(cx, event))

@@ -4,7 +4,6 @@ use crate::offer;
 use crate::prelude::*;
 
 pub(crate) const PAGE_SIZE: u32 = 24;
-const FRESH_S: u64 = 2;
 
 pub struct Catalogue {
     /// The next events, with the facets of all.
@@ -16,32 +15,29 @@ pub struct Catalogue {
 impl Catalogue {
     /// Lists test events only until the first live event is published, so that a new shop shows its sample.
     pub async fn load(cx: &Context) -> Result<Catalogue, Error> {
-        let live = Catalogue::search(cx, true).await?;
-        // This search covers past events too, so it is made only while nothing is listed.
-        let any_live = api::SearchEventsRequest { only_live: true, page_size: 1, ..Default::default() };
-        if live.overview.total > 0 || find(cx, any_live).await?.total > 0 {
-            return Ok(live);
-        }
-        Catalogue::search(cx, false).await
-    }
-
-    async fn search(cx: &Context, only_live: bool) -> Result<Catalogue, Error> {
-        let all = api::SearchEventsRequest {
-            only_live,
-            include_test_events: !only_live,
+        let listed = api::SearchEventsRequest {
             only_current: true,
             one_per_series: true,
             page_size: PAGE_SIZE,
             ..Default::default()
         };
-        let overview = api::SearchEventsRequest { with_facets: true, ..all.clone() };
-        let overview = find(cx, overview).await?;
+        let live = Catalogue::search(cx, api::SearchEventsRequest { only_live: true, ..listed.clone() }).await?;
+        // This search covers past events too, so it is made only while nothing is listed.
+        let any_live = api::SearchEventsRequest { only_live: true, page_size: 1, ..Default::default() };
+        if live.overview.total > 0 || find(cx, any_live).await?.total > 0 {
+            return Ok(live);
+        }
+        Catalogue::search(cx, api::SearchEventsRequest { include_test_events: true, ..listed }).await
+    }
+
+    async fn search(cx: &Context, all: api::SearchEventsRequest) -> Result<Catalogue, Error> {
+        let overview = find(cx, api::SearchEventsRequest { with_facets: true, ..all.clone() }).await?;
         Ok(Catalogue { overview, all })
     }
 }
 
 pub async fn find(cx: &Context, request: api::SearchEventsRequest) -> Result<Arc<api::SearchEventsResponse>, Error> {
-    Ok(cx.cached(request, FRESH_S).await?)
+    Ok(cx.cached(request, TtlSecs(2)).await?)
 }
 
 /// Returns the listings' name for a facet in the page's language.
@@ -58,6 +54,6 @@ pub(crate) fn kind_name(cx: &Context, kind: &str) -> String {
 /// Returns the path of a search. Empty parameters are left out.
 pub(crate) fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
     let non_empty: Vec<_> = parameters.iter().filter(|(_, value)| !value.is_empty()).collect();
-    let query = serde_urlencoded::to_string(non_empty).unwrap_or_default();
+    let query = encode_query(non_empty);
     cx.url(format!("/search?{query}").trim_end_matches('?'))
 }

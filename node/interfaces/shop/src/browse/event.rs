@@ -109,11 +109,11 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
 
 /// Returns the path of one of the event's pages. A promo code in this page's link is passed on.
 pub fn link(cx: &Context, event: &api::Event, page: &str) -> String {
-    let path = format!("{}/{page}", cards::event_url(cx, event));
+    let path = format!("{}/{page}", cx.event_url(event.event_id));
     let path = path.trim_end_matches('/').to_owned();
     match cx.value("code") {
         "" => path,
-        code => format!("{path}?{}", serde_urlencoded::to_string([("code", code)]).unwrap_or_default()),
+        code => format!("{path}?{}", encode_query([("code", code)])),
     }
 }
 
@@ -168,7 +168,7 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
 fn concession(cx: &Context, sale: &Sale) -> Option<String> {
     let price = sale.concession().filter(|_| !Status::from_event(&sale.event).is_over())?;
     let name = sale.type_name(cx, &price.ticket_type);
-    let amount = cx.money(price.total, &sale.offer.currency, sale.offer.decimals);
+    let amount = sale.money(cx, price.total);
     Some(cx.tf("browse.event.concession", &[("name", &name), ("price", &amount)]))
 }
 
@@ -189,19 +189,19 @@ fn period(cx: &Context, event: &api::Event) -> String {
 /// Explains why tickets cannot be bought now, and a change of date.
 fn notices(cx: &Context, sale: &Sale) -> Markup {
     let Sale { event, offer, .. } = sale;
-    let at = |key: &'static str, at_ms: u64| cx.tf(key, &[("time", &cx.date_time(at_ms, &event.time_zone))]);
+    let timed = |key: &'static str, at_ms: u64| cx.tf_time(key, at_ms, &event.time_zone);
     let status = Status::from_event(event);
     let text = match status {
         Status::Cancelled => cx.t("browse.notice.cancelled").to_owned(),
         Status::Ended => cx.t("browse.notice.ended").to_owned(),
         Status::Announced if event.sale_opens_at_ms > confirmed_ms() => {
-            at("browse.notice.opens", event.sale_opens_at_ms)
+            timed("browse.notice.opens", event.sale_opens_at_ms)
         }
         Status::Announced => cx.t("browse.notice.announced").to_owned(),
         Status::Paused => cx.t("browse.notice.paused").to_owned(),
         _ if !status::is_payable(cx, sale) => cx.t("browse.notice.not_online").to_owned(),
         Status::TemporarilyUnavailable | Status::OnSale if offer.next_batch_ms > 0 => {
-            at("browse.notice.batch", offer.next_batch_ms)
+            timed("browse.notice.batch", offer.next_batch_ms)
         }
         Status::TemporarilyUnavailable => cx.t("browse.notice.in_baskets").to_owned(),
         Status::SoldOut | Status::OnSale | Status::Unknown => String::new(),
@@ -211,39 +211,38 @@ fn notices(cx: &Context, sale: &Sale) -> Markup {
             (ui::notice(if event.cancelled { Tone::Warning } else { Tone::Info }, html! {
                 (text)
                 @if let Some(room) = event.waiting_room.as_ref().filter(|room| status == Status::Announced && room.lobby_at_ms > confirmed_ms()) {
-                    " " (at("browse.notice.lobby", room.lobby_at_ms))
+                    " " (timed("browse.notice.lobby", room.lobby_at_ms))
                 }
                 @if status == Status::TemporarilyUnavailable { " " a href=(cx.url("/basket")) { (cx.t("basket.view")) } }
             }))
         }
         @if event.previous_starts_at_ms > 0 && !status.is_over() {
-            (ui::notice(Tone::Warning, at("browse.notice.moved", event.previous_starts_at_ms as u64)))
+            (ui::notice(Tone::Warning, timed("browse.notice.moved", event.previous_starts_at_ms as u64)))
         }
     }
 }
 
 fn good_to_know(cx: &Context, Sale { event, offer, .. }: &Sale) -> Markup {
-    let fact = |icon: &'static str, text: &str| html! { li { (ui::icon(icon)) span { (text) } } };
     let is_accessible = offer.categories.iter().any(|it| it.accessible_tickets > 0);
     html! {
         section.card {
             h2 { (cx.t("browse.event.good_to_know")) }
             ul.facts {
-                @if event.test_mode { (fact("info", cx.t("browse.event.test"))) }
-                (fact("ticket", cx.t("browse.event.delivery")))
-                @if offer.buyer_limit > 0 { (fact("users", &cx.tn("browse.event.limit", offer.buyer_limit))) }
-                @if offer.real_names { (fact("user", cx.t("browse.event.real_names"))) }
+                @if event.test_mode { (ui::fact("info", cx.t("browse.event.test"))) }
+                (ui::fact("ticket", cx.t("browse.event.delivery")))
+                @if offer.buyer_limit > 0 { (ui::fact("users", cx.tn("browse.event.limit", offer.buyer_limit))) }
+                @if offer.real_names { (ui::fact("user", cx.t("browse.event.real_names"))) }
                 @if is_accessible {
                     li { (ui::icon("wheelchair")) span {
                         (cx.t("browse.event.wheelchair"))
                         @if Status::from_event(event) == Status::OnSale {
-                            " " a href={ (cards::event_url(cx, event)) "/tickets?wheelchair=1" } { (cx.t("browse.event.wheelchair_link")) }
+                            " " a href={ (cx.event_url(event.event_id)) "/tickets?wheelchair=1" } { (cx.t("browse.event.wheelchair_link")) }
                         }
                     } }
                 } @else if offer.categories.iter().any(|category| category.has_accessible) {
-                    (fact("wheelchair", cx.t("browse.event.wheelchair_gone")))
+                    (ui::fact("wheelchair", cx.t("browse.event.wheelchair_gone")))
                 }
-                (fact("clock", &cx.tf("browse.event.zone", &[("zone", &event.time_zone.replace('_', " "))])))
+                (ui::fact("clock", cx.tf("browse.event.zone", &[("zone", &event.time_zone.replace('_', " "))])))
             }
         }
     }
@@ -254,7 +253,7 @@ fn share(cx: &Context, event: &api::Event) -> Markup {
     html! {
         div.row.no-print {
             @if event.starts_at_ms != 0 {
-                a.button.grow href={ (cards::event_url(cx, event)) "/event.ics" } { (ui::icon("calendar")) (cx.t("browse.event.calendar")) }
+                a.button.grow href={ (cx.event_url(event.event_id)) "/event.ics" } { (ui::icon("calendar")) (cx.t("browse.event.calendar")) }
             }
             button.button.grow.js-only type="button" id="share" data-title=(cx.title(event)) data-copied=(cx.t("browse.event.copied")) {
                 (ui::icon("share")) span aria-live="polite" { (cx.t("browse.event.share")) }
@@ -268,9 +267,7 @@ fn share(cx: &Context, event: &api::Event) -> Markup {
 }
 
 pub(crate) async fn has_resale(cx: &Context, event: &api::Event) -> bool {
-    let request = api::ListOffersRequest { event_id: event.event_id, ..Default::default() };
-    event.phase() == api::EventPhase::Open
-        && cx.cached(request, 2).await.is_ok_and(|page| !page.offers.is_empty() || !page.next.is_empty())
+    event.phase() == api::EventPhase::Open && offer::has_resale_offers(cx, event.event_id, TtlSecs(2)).await
 }
 
 async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
@@ -325,7 +322,7 @@ async fn related(cx: &Context, event: &api::Event) -> Markup {
     let also_bought = api::SearchEventsRequest { bought_with_event_id: event.event_id, ..popular.clone() };
     let own = api::SearchEventsRequest { organiser: event.organiser.clone(), ..popular };
     for (title, request) in [(cx.t("browse.event.also_bought"), also_bought), (cx.t("browse.event.more"), own)] {
-        let Ok(found) = cx.cached(request, 10).await else {
+        let Ok(found) = cx.cached(request, TtlSecs(10)).await else {
             break;
         };
         // Other dates of the same series have their own section.

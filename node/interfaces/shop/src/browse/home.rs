@@ -4,22 +4,22 @@ use super::catalogue::{Catalogue, find, search_url};
 use super::{cards, shortcuts};
 use crate::prelude::*;
 
-const RAIL_SIZE: usize = 4;
+const CAROUSEL_SIZE: usize = 4;
 const NEXT_MAX: usize = 12;
 
 pub async fn page(cx: Context) -> Reply {
     let Catalogue { overview, all } = Catalogue::load(&cx).await?;
     let ordered = |order: api::EventOrder| api::SearchEventsRequest {
         order: order.into(),
-        page_size: 2 * RAIL_SIZE as u32,
+        page_size: 2 * CAROUSEL_SIZE as u32,
         ..all.clone()
     };
     let hot = find(&cx, ordered(api::EventOrder::Hot)).await?;
     let soon = find(&cx, ordered(api::EventOrder::Upcoming)).await?;
     let mut hot: Vec<_> = hot.events.iter().filter(|event| event.popularity > 0).collect();
     hot.sort_by_key(|event| event.sold_out);
-    hot.truncate(RAIL_SIZE);
-    let soon: Vec<_> = soon.events.iter().take(RAIL_SIZE).collect();
+    hot.truncate(CAROUSEL_SIZE);
+    let soon: Vec<_> = soon.events.iter().take(CAROUSEL_SIZE).collect();
     let next = &overview.events[..overview.events.len().min(NEXT_MAX)];
     let body = html! {
         section.banner {

@@ -2,8 +2,8 @@
 //! sends no request to a third party.
 
 use crate::cache::{self, Cache, Value};
-use crate::offer::picture_path;
 use crate::prelude::*;
+use crate::ui::picture_path;
 
 /// Enough for the pictures of the events that are in demand. The engine reads the others from its disk.
 const POPULAR_BYTES: usize = 4 << 20;
@@ -66,7 +66,6 @@ fn as_file(value: &Value) -> &api::GetUploadResponse {
     value.downcast_ref().expect("these caches hold only pictures")
 }
 
-/// Returns the media for the page's language, or else all of them.
 fn localized_media<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::EventMedium> {
     let mut media: Vec<_> = event.listing.iter().flat_map(|listing| &listing.media).collect();
     let fits = |medium: &&api::EventMedium| medium.language.is_empty() || cx.language().matches(&medium.language);
@@ -100,7 +99,6 @@ pub(crate) fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
     pictures.map(url).collect()
 }
 
-/// Renders all media except the cover.
 pub(crate) fn gallery(cx: &Context, event: &api::Event) -> Markup {
     let (links, uploads): (Vec<_>, Vec<_>) =
         localized_media(cx, event).into_iter().partition(|medium| medium.upload_id.is_empty());

@@ -1,6 +1,5 @@
 //! The page on which a visitor requests a reminder email shortly before a sale opens.
 
-use super::cards;
 use super::status::Status;
 use crate::offer::{self, Sale};
 use crate::prelude::*;
@@ -27,16 +26,10 @@ pub async fn submit(cx: Context) -> Reply {
 }
 
 async fn subscribe(cx: &Context, event_id: u64) -> Result<(), Error> {
-    let invalid = || Error::Invalid(cx.t("browse.reminder.invalid").to_owned());
+    let invalid = || cx.invalid("browse.reminder.invalid");
     let email = sign_in::normalize_email(cx.value("email")).ok_or_else(invalid)?;
     sign_in::limit_emails(cx, &email)?;
-    let contact = Some(api::Contact {
-        subject: sign_in::subject_id(cx, &email),
-        mail: email,
-        language: cx.reader_tag(),
-        order_url: cx.absolute_url(format!("/e/{event_id}")),
-        ..Default::default()
-    });
+    let contact = Some(sign_in::contact(cx, &email, cx.absolute_url(format!("/e/{event_id}"))));
     match cx.call(api::AskReminderRequest { event_id, contact }).await {
         Ok(_) => Ok(()),
         Err(refusal) if refusal.fields.iter().any(|field| field.ends_with("mail")) => Err(invalid()),
@@ -49,7 +42,7 @@ async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
     if !event.takes_reminders && Status::from_event(event) != Status::Announced {
         return cx.redirect(format!("/e/{}", event.event_id));
     }
-    let event_url = cards::event_url(cx, event);
+    let event_url = cx.event_url(event.event_id);
     let opens = cx.date_time(event.sale_opens_at_ms, &event.time_zone);
     let body = html! {
         (ui::event_header(cx, event))
@@ -60,7 +53,7 @@ async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
             section.card {
                 p { (cx.tf("browse.notice.opens", &[("time", &opens)])) " " (cx.t("browse.reminder.lead")) }
                 (cx.form(format!("{event_url}/remind"), html! {
-                    (Field::new(cx, "email", cx.t("browse.reminder.email")).kind("email").autocomplete("email").required().max(254).error(error))
+                    (Field::email(cx, cx.t("browse.reminder.email")).required().error(error))
                     @if let Some(terms) = &sale.offer.reminder_use {
                         p.small.muted { (cx.tn("browse.reminder.privacy", terms.keep_days)) " " (terms.statement) }
                     }
@@ -77,7 +70,6 @@ async fn show(cx: &Context, sale: &Sale, error: Option<&str>) -> Reply {
             a.button.quiet href=(event_url) { (cx.t("browse.reminder.back")) }
         }
     };
-    let status = if error.is_some() { 422 } else { 200 };
     let page = Page::new(cx, cx.t("browse.reminder.title")).event(event.event_id);
-    page.narrow().status(status).show(body).await
+    page.narrow().rejected_if(error.is_some()).show(body).await
 }

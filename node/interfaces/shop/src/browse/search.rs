@@ -10,7 +10,7 @@ use crate::prelude::*;
 const TEXT_BYTES_MAX: usize = 200;
 /// The query parameters of the filter panel, and the other parameters that links preserve.
 const FILTERS: [&str; 5] = ["kind", "place", "from", "to", "price"];
-const OTHERS: [&str; 5] = ["q", "sort", "currency", "series", "organiser"];
+const OTHER_PARAMS: [&str; 5] = ["q", "sort", "currency", "series", "organiser"];
 
 /// A search as the query string describes it. A parameter with an error is left out of the request.
 pub struct Query {
@@ -94,7 +94,7 @@ fn read_day(text: &str) -> Option<Date> {
 
 /// Returns the path of this search's first page, with one parameter changed.
 pub(crate) fn url_with(cx: &Context, name: &str, value: &str) -> String {
-    let others = OTHERS.into_iter().chain(FILTERS).filter(|other| *other != name);
+    let others = OTHER_PARAMS.into_iter().chain(FILTERS).filter(|other| *other != name);
     let mut parameters: Vec<(&str, &str)> = others.map(|other| (other, cx.value(other))).collect();
     parameters.push((name, value));
     search_url(cx, &parameters)
@@ -117,13 +117,13 @@ pub async fn page(cx: Context) -> Reply {
     Page::new(&cx, cx.t("browse.search.title"))
         .style("browse.css")
         .head(html! { meta name="robots" content="noindex, follow"; })
-        .status(if query.errors.is_empty() { 200 } else { 422 })
+        .rejected_if(!query.errors.is_empty())
         .show(body)
         .await
 }
 
-/// Searches for the words as typed. If one such as "concerts" matches nothing, it stands for the kind that it names.
-/// Otherwise, a link leads to the other events of that kind.
+/// Searches for the words as typed. If a word such as "concerts" names a kind of event and matches nothing itself, this
+/// shows the events of that kind instead. If it does match, the results link to them.
 async fn search(cx: &Context, request: &api::SearchEventsRequest, kinds: &[api::Facet]) -> Result<Markup, Error> {
     let with_words = |words: &str| api::SearchEventsRequest { words: words.to_owned(), ..request.clone() };
     let found = find(cx, request.clone()).await?;

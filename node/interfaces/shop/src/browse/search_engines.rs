@@ -14,7 +14,6 @@ const SITEMAP_URLS_MAX: usize = 50_000;
 /// Limits the search pages of 1,000 events.
 const SITEMAP_PAGES_MAX: usize = 10;
 
-/// Returns one line that describes the event.
 pub fn summary(cx: &Context, event: &api::Event) -> String {
     let description = cx.description(event).lines().next().unwrap_or_default();
     let parts = [cx.event_dates(event), cx.venue_and_city(event), description.to_owned()];
@@ -109,19 +108,25 @@ pub(crate) async fn sitemap(cx: Context) -> Reply {
     let urls = html! {
         (PreEscaped(r#"<?xml version="1.0" encoding="UTF-8"?>"#))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
-            @for (_, language, id) in pages.iter() {
-                url { loc { (cx.origin()) "/" (language.code()) "/" @if *id != 0 { "e/" (id) } } }
+            @for page in pages.iter() {
+                url { loc { (cx.origin()) "/" (page.language.code()) "/" @if page.event_id != 0 { "e/" (page.event_id) } } }
             }
         }
     };
     Ok(Response::new("application/xml; charset=utf-8", urls.into_string()))
 }
 
-/// A language's position among the offered ones, that language, and an event's ID or 0 for the home page.
-type ListedPage = (usize, Language, u64);
+struct ListedPage {
+    /// The position of `language` among those that the organiser offers.
+    rank: usize,
+    language: Language,
+    /// 0 for the home page.
+    event_id: u64,
+}
 
 /// Returns the home page and the current live events in the offered languages, and their size in bytes.
 async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
+    // Event IDs by organiser. The home page has neither.
     let mut by_organiser = std::collections::BTreeMap::from([(None, vec![0])]);
     let mut page_token = String::new();
     for _ in 0..SITEMAP_PAGES_MAX {
@@ -145,11 +150,11 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
     for ids in by_organiser.into_values() {
         let profile = cx.profile_if_quick(ids[0], Language::default()).await;
         for (rank, language) in Language::offered(&profile).into_iter().enumerate() {
-            pages.extend(ids.iter().map(|id| (rank, language, *id)));
+            pages.extend(ids.iter().map(|&event_id| ListedPage { rank, language, event_id }));
         }
     }
     // A full sitemap still has every event in its default language.
-    pages.sort_by_key(|(rank, ..)| *rank);
+    pages.sort_by_key(|page| page.rank);
     pages.truncate(SITEMAP_URLS_MAX);
     pages.shrink_to_fit();
     let bytes = size_of_val(pages.as_slice());

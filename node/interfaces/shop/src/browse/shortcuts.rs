@@ -25,13 +25,9 @@ pub(crate) fn chips(cx: &Context, overview: &api::SearchEventsResponse) -> Marku
         }
     }
     if overview.kinds.len() > 1 {
-        links.extend(
-            overview
-                .kinds
-                .iter()
-                .take(KINDS_MAX)
-                .map(|kind| (kind_name(cx, facet_name(cx, kind)), search_url(cx, &[("kind", &kind.value)]))),
-        );
+        for kind in overview.kinds.iter().take(KINDS_MAX) {
+            links.push((kind_name(cx, facet_name(cx, kind)), search_url(cx, &[("kind", &kind.value)])));
+        }
     }
     html! {
         @if overview.total > 1 && !links.is_empty() {

@@ -74,7 +74,6 @@ pub fn badges(cx: &Context, event: &api::Event) -> Markup {
 /// Returns the main button's path, relative to the event's, and its label.
 pub fn action(cx: &Context, event: &api::Event) -> Option<(&'static str, &'static str)> {
     let room = event.waiting_room.as_ref();
-    // The lobby is where visitors gather in the waiting room before the sale opens.
     let has_lobby = room.is_some_and(|room| room.lobby_at_ms <= confirmed_ms());
     Some(match Status::from_event(event) {
         Status::Cancelled | Status::Ended => return None,

@@ -18,6 +18,7 @@ pub(crate) async fn place_add_ons(cx: &Context, order: &Order, lines: Vec<api::H
     basket.details.email.clone_from(&order.contact.mail);
     let mut note = "";
     let mut unpaid = UnpaidHolds::lock(cx, event_id).await?;
+    // Release the earlier choice, unless this is a double click or its payment has started.
     if let Some((id, hold)) = earlier_basket(cx, &unpaid, &basket).await?
         && (id != basket.id || earlier::has_other_choice(cx, &id, &hold, tickets))
     {

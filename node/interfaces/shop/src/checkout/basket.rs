@@ -102,14 +102,9 @@ impl BasketId {
         let (event_id, hold_id, idempotency_key) = (self.event_id, self.hold_id(), cx.new_key());
         if self.is_season() {
             let other_event_ids = self.other_event_ids.clone();
-            cx.call(api::ReleaseSeasonRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                other_event_ids,
-                ..Default::default()
-            })
-            .await?;
+            let request =
+                api::ReleaseSeasonRequest { event_id, idempotency_key, hold_id, other_event_ids, ..Default::default() };
+            cx.call(request).await?;
         } else {
             cx.call(api::ReleaseHoldRequest { event_id, idempotency_key, hold_id, ..Default::default() }).await?;
         }
@@ -143,7 +138,6 @@ impl Basket {
         Some(Basket { others: parts.collect(), ..first })
     }
 
-    /// Returns each part on its own.
     pub fn split(&self) -> Vec<Basket> {
         Vec::from_iter(self.parts().map(|part| Basket { others: Vec::new(), ..part.clone() }))
     }
@@ -174,7 +168,7 @@ impl Basket {
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
         let sealed = (self, &self.others, answers, &self.details.billing, &self.details.opt_in);
-        cx.seal(PURPOSE, &sealed, expires_at_ms)
+        cx.seal_until(PURPOSE, &sealed, expires_at_ms)
     }
 
     pub fn path(&self, cx: &Context) -> String {
@@ -190,7 +184,7 @@ impl Basket {
             registered: self.registered.as_ref().map(|_| Vec::new()),
             ..Basket::default()
         };
-        format!("/c/{}", cx.seal(PURPOSE, &bare, u64::MAX))
+        format!("/c/{}", cx.seal(PURPOSE, &bare))
     }
 
     /// Returns the number of the buying group that this basket would start. It is never 0.
@@ -258,7 +252,6 @@ impl Basket {
         self.trip.clone().map(|(from_stop, to_stop)| api::Trip { from_stop, to_stop })
     }
 
-    /// Returns the request that gives the hold this basket's tickets and codes.
     pub(crate) fn change_request(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
         api::ChangeHoldRequest {
             event_id: self.id.event_id,

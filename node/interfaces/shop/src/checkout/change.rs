@@ -11,7 +11,6 @@ use crate::prelude::*;
 
 const CODES_MAX: usize = 5;
 
-/// Applies the form's changes, and returns the updated holds.
 pub async fn apply(cx: &Context, basket: &mut Basket, held: HeldBasket) -> Result<HeldBasket, Error> {
     // The holds of a season cannot change together.
     if basket.id.is_season() {
@@ -33,9 +32,9 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: HeldBasket) -> Resul
 async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> Result<bool, Error> {
     let mut wanted = edited(cx, basket);
     if strands_companion(held, &wanted.tickets) {
-        return Err(Error::Invalid(cx.t("checkout.companion_first").into()));
+        return Err(cx.invalid("checkout.companion_first"));
     }
-    let (code, had_post) = (cx.value(&basket.field("code")), held.hold.by_post);
+    let (code, was_by_post) = (cx.value(&basket.field("code")), held.hold.by_post);
     let by_post = cx.value(&basket.field("delivery")) == "post" && limits::can_post(held);
     // Resolves to whether anything changed. `limit_code_attempts` below runs it under the rate limit for wrong codes.
     let apply_changes = async {
@@ -43,7 +42,7 @@ async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> 
         if !code.is_empty() {
             enter_code(cx, &mut wanted, code).await?;
         }
-        if by_post == had_post && release_seat(cx, basket, &wanted).await? {
+        if by_post == was_by_post && release_seat(cx, basket, &wanted).await? {
             return Ok(true);
         }
         let Some(change) = request(cx, basket, &wanted, held, by_post) else {
@@ -61,9 +60,7 @@ async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> 
                 }
                 Ok(true)
             }
-            Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => {
-                Err(Error::Invalid(cx.t("checkout.code_costs_more").into()))
-            }
+            Err(refusal) if refusal.is("PRICE_ABOVE_MAXIMUM") => Err(cx.invalid("checkout.code_costs_more")),
             Err(refusal) => Err(refusal.into()),
         }
     };
@@ -80,15 +77,15 @@ fn request(
     held: &HeldBasket,
     by_post: bool,
 ) -> Option<api::ChangeHoldRequest> {
-    let had_post = held.hold.by_post;
+    let was_by_post = held.hold.by_post;
     let mut change = wanted.change_request(cx, by_post);
     if wanted.tickets == basket.tickets && wanted.codes == basket.codes {
-        if by_post == had_post {
+        if by_post == was_by_post {
             return None;
         }
         // Only the delivery changes. Leave the tickets out of the request, so that they keep their prices.
         (change.lines, change.codes, change.trip) = (Vec::new(), Vec::new(), None);
-    } else if wanted.tickets == basket.tickets && by_post == had_post && !cx.has(&basket.field("remove_code")) {
+    } else if wanted.tickets == basket.tickets && by_post == was_by_post && !cx.has(&basket.field("remove_code")) {
         // The only change is a new code, which must not raise the price.
         change.total_max = Some(held.price.total);
     }
@@ -106,14 +103,11 @@ fn strands_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
 /// Removes a seat if that is the only change, and returns whether it did. Unlike `ChangeHold`, this also works while
 /// sales are paused.
 async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<bool, Error> {
-    let mut rest = basket.tickets.clone();
-    let removed = cx
-        .number(&basket.field("remove"))
-        .map(|at| at as usize)
-        .filter(|at| *at < rest.len())
-        .map(|at| rest.remove(at));
+    let mut remaining = basket.tickets.clone();
+    let position = cx.number(&basket.field("remove")).map(|at| at as usize);
+    let removed = position.filter(|at| *at < remaining.len()).map(|at| remaining.remove(at));
     let Some(Ticket { section, seat: Some(first), .. }) =
-        removed.filter(|_| rest == wanted.tickets && basket.codes == wanted.codes)
+        removed.filter(|_| remaining == wanted.tickets && basket.codes == wanted.codes)
     else {
         return Ok(false);
     };
@@ -159,7 +153,7 @@ fn edited(cx: &Context, basket: &Basket) -> Basket {
 async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(), Error> {
     if let Some(quote) = voucher_quote(cx, basket, code).await? {
         if let Some(card) = quote.gift_card.filter(|_| quote.voucher_balance == 0) {
-            return Err(Error::Invalid(cx.t(crate::voucher::obstacle(&card)).into()));
+            return Err(cx.invalid(crate::voucher::obstacle(&card)));
         }
         basket.voucher = code.into();
     } else if basket.codes.len() >= CODES_MAX {
@@ -172,9 +166,9 @@ async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(),
 
 /// Extends every part. Fails if the one that expires first cannot be extended.
 pub async fn extend(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result<(), Refusal> {
-    for (part, its) in basket.parts().zip(held.parts()) {
-        let result = extend_part(cx, part, its).await;
-        if std::ptr::eq(its, held.soonest()) {
+    for (part, held_part) in basket.parts().zip(held.parts()) {
+        let result = extend_part(cx, part, held_part).await;
+        if std::ptr::eq(held_part, held.soonest()) {
             result?;
         }
     }
@@ -208,7 +202,7 @@ pub(crate) fn picker_url(cx: &Context, whole: &Basket, basket: &Basket, held: &H
     if let Some((from, to)) = basket.trip.clone() {
         query.extend([("from", from), ("to", to)]);
     }
-    let query = serde_urlencoded::to_string(query).unwrap_or_default();
+    let query = encode_query(query);
     cx.url(format!("/e/{}/tickets?{query}", basket.id.event_id))
 }
 
@@ -231,6 +225,6 @@ pub(crate) fn new_choice_url(cx: &Context, basket: &Basket) -> String {
     } else {
         "tickets"
     };
-    let query = serde_urlencoded::to_string(query).unwrap_or_default();
+    let query = encode_query(query);
     cx.url(format!("/e/{}/{picker}?{query}", basket.id.event_id).trim_end_matches('?'))
 }

@@ -48,17 +48,18 @@ pub fn write(cx: &Context, mut parts: Vec<Basket>) {
     write_with_details(cx, parts);
 }
 
-/// Keeps the details of a buyer who leaves the form to choose another event, as far as they fit.
+/// Also stores what the buyer has typed, as far as it fits, for one who leaves the form to choose another event.
 pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
     parts.drain(..parts.len().saturating_sub(PARTS_MAX));
     let Some(latest) = parts.last().map(|part| part.id.clone()) else {
         if cx.cookie(BASKET_COOKIE).is_some() {
-            cx.set_cookie(BASKET_COOKIE, "", Some(Duration::ZERO));
+            cx.delete_cookie(BASKET_COOKIE);
         }
         return;
     };
+    // Drop more and more data, until the cookie fits.
     let cuts: [fn(&mut Basket); 3] = [
-        // The waiting room's cookie has these people.
+        // The waiting room's cookie has these names too.
         |part| part.registered = part.registered.as_ref().map(|_| Vec::new()),
         |part| (part.details, part.answers) = Default::default(),
         |part| (part.tickets, part.codes, part.trip) = Default::default(),
@@ -68,7 +69,7 @@ pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
         parts.iter_mut().for_each(cut);
         let parts = parts.iter();
         let parts = Vec::from_iter(parts.map(|it| (it, &it.answers, &it.details.billing, &it.details.opt_in)));
-        token = cx.seal(PURPOSE, &(&latest, &parts), u64::MAX);
+        token = cx.seal(PURPOSE, &(&latest, &parts));
         if token.len() <= BYTES_MAX {
             break;
         }
@@ -79,6 +80,7 @@ pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
 /// Records the changes to those parts of a basket that are this browser's.
 pub fn update(cx: &Context, basket: &Basket) {
     let mut parts = with(cx, basket);
+    // `with` appends the parts that the cookie does not list.
     parts.truncate(read(cx).len());
     write(cx, parts);
 }

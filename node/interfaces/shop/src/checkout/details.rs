@@ -16,7 +16,6 @@ pub struct Details {
     pub email: String,
     pub address: String,
     pub provider: String,
-    /// The ticket holders, in the order of the tickets.
     pub holders: Vec<Holder>,
     /// The fields above are a released format, so a basket's link appends this.
     #[serde(skip)]
@@ -93,7 +92,6 @@ impl FormErrors {
         self.0.push((field.into(), message.into()));
     }
 
-    /// Checks that a field has letters or digits, and at most `max` characters.
     pub fn require(&mut self, cx: &Context, field: &str, text: &str, max: usize, missing: &str) {
         if !text.chars().any(char::is_alphanumeric) {
             self.add(field, missing);
@@ -145,6 +143,6 @@ impl FormErrors {
     }
 
     pub fn notice(&self) -> Markup {
-        html! { @if let Some(message) = self.get("") { (ui::notice(Tone::Danger, message)) } }
+        ui::error_notice(self.get(""))
     }
 }

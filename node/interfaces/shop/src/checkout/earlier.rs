@@ -8,36 +8,37 @@ use super::state::is_hold_gone;
 use crate::offer;
 use crate::prelude::*;
 
-/// Has the ID of the browser's latest hold, and the key of the picker's form that placed or last changed it.
+/// Stores the ID of the browser's latest hold, and the key of the picker's form that placed or last changed it.
 const CHOICE_COOKIE: &str = "choice";
-/// How often a buyer can return to one choice without reloading the picker.
-pub(crate) const RETURNS_MAX: usize = 16;
+/// How often a buyer can submit the same choice without reloading the picker.
+pub(crate) const RESUBMISSIONS_MAX: usize = 16;
 
 pub(crate) fn remember_choice(cx: &Context, id: &BasketId) {
     let value = [&id.hold[..], &cx.idempotency_key("hold")[..]].concat();
     cx.set_cookie(CHOICE_COOKIE, &hex::encode(value), None);
 }
 
+/// Returns the hold's ID and the form's key.
 fn last_choice(cx: &Context) -> Option<(Vec<u8>, Vec<u8>)> {
     let value = hex::decode(cx.cookie(CHOICE_COOKIE)?).ok()?;
-    let (hold, form) = value.split_at_checked(16)?;
-    Some((hold.to_vec(), form.to_vec()))
+    let (hold_id, form_key) = value.split_at_checked(16)?;
+    Some((hold_id.to_vec(), form_key.to_vec()))
 }
 
-/// Returns whether a hold has another choice than this form's `tickets`. After going back, a buyer can submit a form
+/// Returns whether a hold differs from this form's choice of `tickets`. After going back, a buyer can submit a form
 /// again whose choice has since been replaced.
 pub(crate) fn has_other_choice(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse, tickets: u32) -> bool {
     hold.tickets.len() != tickets as usize
-        || last_choice(cx).is_some_and(|(hold, form)| hold == id.hold && form != cx.idempotency_key("hold"))
+        || last_choice(cx).is_some_and(|(hold_id, key)| hold_id == id.hold && key != cx.idempotency_key("hold"))
 }
 
 /// Returns the browser's latest hold, even if it has left the basket. In that case it may be another event's.
 pub(crate) fn latest_hold(cx: &Context, event_id: u64) -> Option<BasketId> {
-    from_cookie(cx, event_id).or_else(|| Some(BasketId::new(event_id, &last_choice(cx)?.0)))
+    from_cookie(cx, event_id).or_else(|| last_choice(cx).map(|(hold_id, _)| BasketId::new(event_id, &hold_id)))
 }
 
 pub(crate) async fn is_released(cx: &Context, id: &BasketId) -> bool {
-    (id.read(cx, id.event_id).await).is_err_and(|it| it.is("HOLD_RELEASED"))
+    id.read(cx, id.event_id).await.is_err_and(|it| it.is("HOLD_RELEASED"))
 }
 
 /// Returns the key with which a form holds its choice once more. It is derived, which keeps a double click harmless.
@@ -47,7 +48,7 @@ pub fn next_key(cx: &Context, key: &[u8]) -> Bytes {
 
 /// Skips the idempotency keys that would only replay a released hold. A hold's key is also its ID.
 pub(crate) async fn skip_released(cx: &Context, event_id: u64, mut key: Bytes) -> Bytes {
-    for _ in 0..RETURNS_MAX {
+    for _ in 0..RESUBMISSIONS_MAX {
         if !is_released(cx, &BasketId::new(event_id, &key)).await {
             break;
         }

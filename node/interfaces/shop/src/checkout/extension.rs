@@ -13,8 +13,8 @@ pub(super) fn step_ms(offer: &api::SaleOffer, hold: &api::GetHoldResponse) -> u6
     let step_ms = (total_ms / 10).clamp(20_000, 600_000);
     let is_scarce = hold.tickets.iter().filter(|it| !it.is_add_on).count() > offer.tickets as usize;
     let withheld_ms = if is_scarce { total_ms.saturating_sub(step_ms) } else { 0 };
-    let room_ms = hold.latest_deadline_ms.saturating_sub(withheld_ms).saturating_sub(hold.deadline_ms);
-    if room_ms < 2 * MARGIN_MS { 0 } else { (room_ms - MARGIN_MS).min(step_ms) }
+    let headroom_ms = hold.latest_deadline_ms.saturating_sub(withheld_ms).saturating_sub(hold.deadline_ms);
+    if headroom_ms < 2 * MARGIN_MS { 0 } else { (headroom_ms - MARGIN_MS).min(step_ms) }
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! The checkout form. It is one form with several buttons, so that changing the basket keeps what was typed.
 //!
-//! [`Basket`] is the data in the checkout link, and [`HeldBasket`] is the engine's current view of the reserved tickets and
-//! their price.
+//! [`Basket`] is the data in the checkout link, and [`HeldBasket`] is the engine's view of its tickets and price.
 
 use super::basket::Basket;
 use super::details::{DOCUMENT_MAX, FormErrors, NAME_MAX};
@@ -16,6 +15,7 @@ use crate::sign_in;
 /// Renders one part of a basket. The first part also renders what they share.
 struct Form<'a> {
     cx: &'a Context,
+    /// The basket with all its parts. `basket` and `held` are the part that this form renders.
     whole: &'a Basket,
     basket: &'a Basket,
     held: &'a HeldBasket,
@@ -30,7 +30,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &F
         forms.push(Form { cx, whole: basket, basket: part, held, problems });
     }
     let (form, others) = (&forms[0], overview::notices(cx, basket).await);
-    let (terms, conditions) = summary::conditions(cx, basket, held).await;
+    let conditions = summary::conditions(cx, basket, held).await;
     let opt_in = crate::consents::checkbox(cx, &held.sale, basket.details.opt_in.as_deref()).await;
     let note = note(cx, basket, held).await?;
     let group = super::group::condition_notice(cx, held).await;
@@ -57,8 +57,8 @@ pub async fn show(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &F
                     (form.providers())
                 }
                 aside id="summary" class="card" role="region" aria-labelledby="summary-title" data-live {
-                    (form.summary(&terms, forms.iter().find_map(Form::payment_blocker)))
-                    input type="hidden" name="conditions" value=(conditions);
+                    (form.summary(&conditions.terms, forms.iter().find_map(Form::payment_blocker)))
+                    input type="hidden" name="conditions" value=(conditions.fingerprint);
                     input type="hidden" name="wording" value=(summary::RELEASE);
                 }
             }
@@ -103,7 +103,7 @@ impl Form<'_> {
     fn part(&self) -> Markup {
         let (cx, held) = (self.cx, self.held);
         html! {
-            div class="part stack" role="group" aria-label=(summary::title(cx, &held.dated_event)) {
+            div.part.stack role="group" aria-label=(summary::title(cx, &held.dated_event)) {
                 (ui::event_header(cx, &held.dated_event))
                 @if let Some(trip) = &held.trip { p { b { (trip) } } }
                 (self.tickets()) (self.holders()) (self.questions())
@@ -142,11 +142,11 @@ impl Form<'_> {
         let max = basket.tickets_max.unwrap_or(TICKETS_MAX).min(held.sale.tickets_max());
         html! {
             section id=(basket.field("tickets")) class="card" data-live {
-                div class="row between" {
+                div.row.between {
                     h2 { (cx.tn(if can_change { "checkout.tickets" } else { "checkout.season_tickets" }, count)) }
                     span.price { (held.money(cx, held.price.total)) }
                 }
-                ul class="list basket" { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
+                ul.list.basket { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
                 (super::seat_map::render(cx, held))
                 @if can_change {
                     div.row {
@@ -176,7 +176,7 @@ impl Form<'_> {
 
     fn update_button(&self) -> Markup {
         html! {
-            button class="button small no-js-only" name="do" value="update" formnovalidate {
+            button.button.small.no-js-only name="do" value="update" formnovalidate {
                 (self.cx.t("checkout.update"))
             }
         }
@@ -204,7 +204,7 @@ impl Form<'_> {
                 }
             }
             @if can_change && basket.tickets.len() > 1 {
-                button class="button quiet" name=(basket.field("remove")) value=(at) formnovalidate
+                button.button.quiet name=(basket.field("remove")) value=(at) formnovalidate
                     aria-label=(cx.tf("checkout.remove", &[("item", &seat)])) {
                     (ui::icon("close"))
                 }
@@ -248,28 +248,27 @@ impl Form<'_> {
             html! {
                 li {
                     (ui::icon("tag"))
-                    div.grow { b { (code) } span class="small muted" { (effect) } }
-                    button class="button quiet" name=(basket.field(button)) value=(code) formnovalidate
+                    div.grow { b { (code) } span.small.muted { (effect) } }
+                    button.button.quiet name=(basket.field(button)) value=(code) formnovalidate
                         aria-label=(cx.tf("checkout.remove", &[("item", &code)])) {
                         (ui::icon("close"))
                     }
                 }
             }
         };
-        let voucher = match &held.gift_card {
-            Some((_, card)) => Some(cx.tf("gift_card.applied", &[("amount", &held.money(cx, card.balance))])),
-            None => Some(cx.t(if held.credit > 0 { "checkout.voucher" } else { "gift_card.unused" }).to_owned()),
-        };
-        let voucher = voucher.filter(|_| !basket.voucher.is_empty());
+        let voucher = (!basket.voucher.is_empty()).then(|| match &held.gift_card {
+            Some((_, card)) => cx.tf("gift_card.applied", &[("amount", &held.money(cx, card.balance))]),
+            None => cx.t(if held.credit > 0 { "checkout.voucher" } else { "gift_card.unused" }).to_owned(),
+        });
         html! {
             @if !basket.codes.is_empty() || voucher.is_some() {
-                ul class="list basket" {
+                ul.list.basket {
                     @for code in &basket.codes { (entry(code, &self.code_status(code), "remove_code")) }
                     @if let Some(effect) = &voucher { (entry(&basket.voucher, effect, "remove_voucher")) }
                 }
             }
             @if !held.hold.referral.is_empty() {
-                p class="small muted" id=(basket.field("referral")) {
+                p.small.muted id=(basket.field("referral")) {
                     (cx.tf("referral.noted", &[("code", &held.hold.referral)]))
                 }
             }
@@ -286,7 +285,6 @@ impl Form<'_> {
         }
     }
 
-    /// Tells the buyer that a promo code was applied, or why it was not.
     fn code_status(&self, code: &str) -> String {
         use api::SkipReason::*;
         let cx = self.cx;
@@ -319,8 +317,7 @@ impl Form<'_> {
                 h2 { (cx.t("checkout.your_details")) }
                 (Field::new(cx, "name", cx.t("checkout.name")).autocomplete("name").required().max(NAME_MAX)
                     .value(&details.name).error(problems.get("name")))
-                (Field::new(cx, "email", cx.t("checkout.email")).kind("email").autocomplete("email").required()
-                    .max(254).hint(hint).value(&email).error(problems.get("email")))
+                (Field::email(cx, cx.t("checkout.email")).required().hint(hint).value(&email).error(problems.get("email")))
                 (self.privacy_note(held.sale.offer.contact_use.as_ref()))
                 div data-purchase=(basket.own_group(cx)) hidden[opt_in.0.is_empty()] { (opt_in) }
                 @if held.parts().any(|part| part.price.total > 0) {
@@ -331,7 +328,7 @@ impl Form<'_> {
                                 .hint(cx.t("orders.invoice.address_hint")).value(&details.billing.address).error(problems.get("invoice_to")))
                             (Field::new(cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(DOCUMENT_MAX)
                                 .value(&details.billing.vat_number).error(problems.get("vat_number")))
-                            p class="small muted" { (cx.t("orders.data.invoices_stay")) }
+                            p.small.muted { (cx.t("orders.data.invoices_stay")) }
                         }
                     }
                 }
@@ -342,7 +339,7 @@ impl Form<'_> {
     fn privacy_note(&self, terms: Option<&api::DataUse>) -> Markup {
         html! {
             @if let Some(terms) = terms {
-                p class="small muted" { (terms.statement) " " (self.cx.tn("checkout.kept_days", terms.keep_days)) }
+                p.small.muted { (terms.statement) " " (self.cx.tn("checkout.kept_days", terms.keep_days)) }
             }
         }
     }
@@ -432,14 +429,14 @@ impl Form<'_> {
                         (ui::choice("radio", &delivery, "post", by_post,
                             method(cx.t("checkout.paper"), cx.t("checkout.by_post"), hold.postage)))
                     }
-                    div class="postal stack" {
+                    div.postal.stack {
                         (Field::new(cx, &address, cx.t("checkout.address")).multiline()
                             .autocomplete("street-address").hint(cx.t("checkout.address_hint"))
                             .value(&basket.details.address).error(problems.get(&address)))
                         (self.update_button())
                     }
                 } @else {
-                    ul.facts { li { (ui::icon("mail")) span { (digital) } } }
+                    ul.facts { (ui::fact("mail", digital)) }
                     @if offer.rotating_code_only { (ui::notice(Tone::Info, cx.t("orders.ticket.rotating_only"))) }
                 }
             }
@@ -458,12 +455,11 @@ impl Form<'_> {
                 fieldset.choices aria-labelledby="providers-title" {
                     (provider_choices(cx, providers, &basket.details.provider))
                 }
-                @if is_reduced { p class="small muted" { (cx.t("basket.fewer_methods")) } }
+                @if is_reduced { p.small.muted { (cx.t("basket.fewer_methods")) } }
             }
         }
     }
 
-    /// Returns why the basket cannot be paid for now.
     fn payment_blocker(&self) -> Option<String> {
         let (cx, held) = (self.cx, self.held);
         let text = if held.hold.is_event_cancelled {
@@ -488,7 +484,7 @@ impl Form<'_> {
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
             h2 id="summary-title" { (cx.t("checkout.summary")) }
-            div class="conditions stack tight muted" {
+            div.conditions.stack.tight.muted {
                 (terms)
                 p {
                     @if !cx.event_dates(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }

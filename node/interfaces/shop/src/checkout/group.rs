@@ -11,10 +11,8 @@ pub(crate) async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup 
     if !held.sale.offer.has_groups {
         return html! {};
     }
-    let max_age_s = 5;
-    let inventory = cx.inventory(held.sale.event.event_id, max_age_s).await.ok();
-    let terms = inventory.and_then(|it| it.groups.clone());
-    let terms = terms.unwrap_or_default();
+    let inventory = cx.inventory(held.sale.event.event_id, TtlSecs(5)).await.ok();
+    let terms = inventory.and_then(|it| it.groups.clone()).unwrap_or_default();
     let is_chosen = |id: &String| held.price.tickets.iter().any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id));
     html! {
         @if terms.ticket_types.iter().any(is_chosen) {
@@ -37,7 +35,7 @@ pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: By
         return cx.redirect(order);
     }
     let event = cx.event(event_id).await?;
-    let query = serde_urlencoded::to_string([("group", &name)]).unwrap_or_default();
+    let query = encode_query([("group", &name)]);
     let invitation = cx.absolute_url(format!("/e/{event_id}/tickets?{query}"));
     let members = group.order_ids.len() as u32;
     let title = cx.tn("checkout.group.missing", group.buyers_needed.saturating_sub(members));
@@ -46,20 +44,20 @@ pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: By
         @if !basket.group.is_empty() && !basket.group.eq_ignore_ascii_case(&name) {
             (ui::notice(Tone::Info, cx.t("checkout.group.new")))
         }
-        div class="card center" {
+        div.card.center {
             div.status-mark { (ui::icon("users")) }
             h1 { (title) }
             progress max=(group.buyers_needed) value=(members) aria-label=(title) {}
-            p { (cx.tf("checkout.group.deadline", &[("time", &cx.date_time(group.until_ms, &event.time_zone))])) }
+            p { (cx.tf_time("checkout.group.deadline", group.until_ms, &event.time_zone)) }
             p { a id="invitation" href=(invitation) { (invitation) } }
-            button class="button primary wide js-only" type="button" data-copy=(invitation)
+            button.button.primary.wide.js-only type="button" data-copy=(invitation)
                 data-done=(cx.t("checkout.group.copied")) {
                 (cx.t("checkout.group.copy"))
             }
-            a class="button wide" href=(cx.url(order)) { (cx.t("checkout.group.order")) }
+            a.button.wide href=(cx.url(order)) { (cx.t("checkout.group.order")) }
         }
     };
-    Page::new(cx, title).event(event_id).style("checkout.css").narrow().step(3).show(body).await
+    Page::new(cx, title).event(event_id).style("checkout.css").narrow().step(Progress::Done).show(body).await
 }
 
 /// Returns the group that the order waits for. If the inviting group is closed by now, the order starts its own.
@@ -67,7 +65,6 @@ async fn join(cx: &Context, basket: &Basket, order_id: Bytes) -> Result<Option<S
     let event_id = basket.id.event_id;
     let details =
         cx.call(api::GetOrderDetailsRequest { event_id, order_id: order_id.clone(), with_actions: false }).await?;
-    // There is nothing to join if the order needs no group, or already has one.
     if !details.is_waiting_for_group || !details.group.is_empty() {
         return Ok(details.is_waiting_for_group.then_some(details.group));
     }

@@ -1,4 +1,4 @@
-//! Places the *hold*, the engine's temporary reservation of seats, for a buyer's selection, and creates its basket.
+//! Places the hold for a buyer's selection, and creates its basket.
 //!
 //! A browser has one hold for an event. Choosing again, after going back or in another tab, changes that hold. A hold for
 //! another event joins the basket if they can be paid together.
@@ -11,14 +11,12 @@ use super::limits::{self, UnpaidHolds};
 use super::overview::{Overview, is_ordered};
 use super::state::{self, is_hold_gone};
 use crate::metrics::{Outcome, Step};
-use crate::plan::plan;
+use crate::plan::{plan, seats_of_runs};
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
 use crate::{buyer_key, members, offer};
 
-/// The member class to which a price list gives its season discount.
-const SEASON_MEMBER: &str = "season";
-/// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
+/// Stores the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
 pub(crate) const RENEWAL_COOKIE: &str = "renewal";
 const GROUP_CHARS_MAX: usize = 64;
 
@@ -39,7 +37,6 @@ pub struct Selection {
     pub basket: String,
 }
 
-/// The result of holding a selection.
 pub enum Placed {
     /// Nothing was held, and the buyer goes to this path, such as that of the queue.
     Elsewhere(String),
@@ -100,11 +97,10 @@ pub(crate) async fn adopt(cx: &Context, event_id: u64, place_id: Bytes, hold_id:
         && let Ok(hold) = old.read(cx, event_id).await
     {
         if is_ordered(&hold) {
-            return Err(Error::Invalid(cx.t("waitlist.ordered").into()));
+            return Err(cx.invalid("waitlist.ordered"));
         }
         if let Some(open) = hold.open_payment {
-            let order_id = open.order_id;
-            cx.call(api::AbandonPaymentRequest { event_id, order_id }).await?;
+            cx.call(api::AbandonPaymentRequest { event_id, order_id: open.order_id }).await?;
         }
     }
     let request = api::ChangeWaitlistPlaceRequest {
@@ -130,8 +126,8 @@ pub async fn hold(cx: &Context, request: api::PlaceHoldRequest) -> Result<api::P
 pub async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<Placed, Error> {
     let (event_id, mut key) = (selection.event_id, cx.idempotency_key("hold"));
     let latest = earlier::latest_hold(cx, event_id);
-    for _ in 0..earlier::RETURNS_MAX {
-        // A browser's first choice of single tickets is the busy path, and does without this read.
+    for _ in 0..earlier::RESUBMISSIONS_MAX {
+        // A browser's first choice of single tickets is the hot path, and skips this read.
         if latest.is_some() || !selection.other_event_ids.is_empty() {
             key = earlier::skip_released(cx, event_id, key).await;
         }
@@ -171,7 +167,7 @@ async fn create_with_key(
         event_id,
         idempotency_key,
         buyer: Bytes::copy_from_slice(&buyer),
-        member: if other_event_ids.is_empty() { "" } else { SEASON_MEMBER }.into(),
+        member: if other_event_ids.is_empty() { "" } else { offer::SEASON_MEMBER }.into(),
         lines,
         codes,
         trip,
@@ -196,7 +192,7 @@ async fn create_with_key(
     let others = cookie::without(cx, |id| id.event_id == event_id);
     if others.len() >= cookie::PARTS_MAX && Box::pin(Overview::read(cx, others)).await.live_parts() >= cookie::PARTS_MAX
     {
-        return Err(Error::Invalid(cx.t("basket.too_many").into()));
+        return Err(cx.invalid("basket.too_many"));
     }
 
     // Reuse or change the browser's earlier basket, if it has one.
@@ -246,7 +242,7 @@ async fn create_with_key(
     if !basket.id.is_season() {
         members::attach(cx, &sale, basket.id.hold_id()).await?;
     } else if renewal_code.is_empty() {
-        let event_ids = [&[event_id][..], &basket.id.other_event_ids].concat();
+        let event_ids = basket.id.event_ids();
         Box::pin(members::attach_to_season(cx, &event_ids, basket.id.hold_id())).await?;
     }
     let placed = if basket.id.is_season() {
@@ -286,8 +282,7 @@ async fn place_hold(
         return Ok(());
     }
     let plan = if sale.offer.has_seats { plan(cx, basket.id.event_id).await.ok() } else { None };
-    let places = held.seats.iter().flat_map(|run| (run.first..run.first + run.count).map(|seat| (run.section, seat)));
-    let tickets = places.zip(prices).map(|((section, seat), price)| {
+    let tickets = seats_of_runs(&held.seats).zip(prices).map(|(api::SeatRef { section, seat }, price)| {
         let seat = if standing.contains(&section) {
             None
         } else {
@@ -340,7 +335,7 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
         return Ok(cx.url(whole.path(cx)) + "?note=not_added");
     }
     if selection.trip.is_some() && selection.trip != hold.trip {
-        return Err(Error::Invalid(cx.t("checkout.other_trip").into()));
+        return Err(cx.invalid("checkout.other_trip"));
     }
     basket.update_from(&hold);
     let mut change = basket.change_request(cx, hold.by_post);
@@ -364,6 +359,7 @@ pub async fn finish(cx: &Context, basket: Basket) -> Result<String, Error> {
     save(cx, basket, false).await
 }
 
+/// Works like `finish`. With `is_current`, a lone basket already lists its hold's tickets, and is not read again.
 async fn save(cx: &Context, mut basket: Basket, is_current: bool) -> Result<String, Error> {
     super::referral::attach(cx, &basket).await;
     let parts = cookie::with(cx, &basket);

@@ -25,8 +25,8 @@ const BASKETS_MAX: usize = 200;
 const HOUR: Duration = Duration::from_secs(3_600);
 const HOLDS: Limit = Limit::new("holds", 60, Duration::from_secs(60));
 const WRONG_CODES: Limit = Limit::new("wrong_codes", 30, HOUR);
-/// This is lower, because somebody who guesses codes can have many addresses.
-const OWN_WRONG_CODES: Limit = Limit::new("own_wrong_codes", 8, HOUR);
+/// The limit after a sign-in is lower, because somebody who guesses codes can have many email addresses.
+const SIGNED_IN_WRONG_CODES: Limit = Limit::new("own_wrong_codes", 8, HOUR);
 const FREE_TICKETS: Limit = Limit::new("free_tickets", TICKETS_MAX, HOUR);
 const FREE_ORDERS: Limit = Limit::new("free_orders", 10, HOUR);
 
@@ -40,25 +40,28 @@ struct Entry {
 /// Unpaid holds by client and event ID.
 type Clients = HashMap<([u8; 16], u64), Arc<tokio::sync::Mutex<Vec<Entry>>>>;
 
-/// The clients seen most recently, and the generation before them.
+/// When `new` is full it replaces `old`, which forgets the clients that were not seen meanwhile.
 #[derive(Default)]
-struct Recent(Mutex<(Clients, Clients)>);
+struct Generations {
+    new: Clients,
+    old: Clients,
+}
 
 /// A lock on a client's unpaid holds in one event, which serializes that client's requests.
 pub struct UnpaidHolds(OwnedMutexGuard<Vec<Entry>>);
 
 impl UnpaidHolds {
     pub async fn lock(cx: &Context, event_id: u64) -> Result<UnpaidHolds, Error> {
-        sign_in::limit_client(cx, &HOLDS, 0, 1)?;
+        sign_in::limit_client(cx, &HOLDS, sign_in::WHOLE_SHOP, 1)?;
         // With limits disabled, lock per browser, so that buyers who share an address do not wait for each other.
         let client = match cx.config().limit_factor {
             0 => cx.buyer(),
             _ => sign_in::person(cx).unwrap_or_else(|| cx.client_key()),
         };
         let key = (client, event_id);
-        let recent = cx.state::<Recent>();
+        let recent = cx.state::<Mutex<Generations>>();
         let entries = {
-            let (new, old) = &mut *lock(&recent.0);
+            let Generations { new, old } = &mut *lock(&recent);
             if new.len() >= CLIENTS_MAX {
                 *old = std::mem::take(new);
             }
@@ -91,7 +94,7 @@ impl UnpaidHolds {
         if self.would_exceed(id, tickets, allowed) {
             self.refresh(cx).await?;
             if self.would_exceed(id, tickets, allowed) {
-                let error = Error::Invalid(cx.t("checkout.too_many_baskets").into());
+                let error = cx.invalid("checkout.too_many_baskets");
                 return Err(sign_in::prompt_or(cx, error));
             }
         }
@@ -158,9 +161,9 @@ pub(crate) async fn limit_code_attempts<T>(
     codes: usize,
     request: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    let limit = sign_in::email(cx).map_or(&WRONG_CODES, |_| &OWN_WRONG_CODES);
+    let limit = sign_in::email(cx).map_or(&WRONG_CODES, |_| &SIGNED_IN_WRONG_CODES);
     if codes > 0 {
-        sign_in::limit_client(cx, limit, 0, codes as u32)?;
+        sign_in::limit_client(cx, limit, sign_in::WHOLE_SHOP, codes as u32)?;
     }
     let result = request.await.map_err(|error| match error {
         Error::Refused(refusal) if refusal.fields.iter().any(|field| field == "codes") => {
@@ -169,7 +172,7 @@ pub(crate) async fn limit_code_attempts<T>(
         error => error,
     });
     if codes > 0 && !matches!(&result, Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_CODE")) {
-        cx.refund_limit(limit, &sign_in::client(cx, 0), codes as u32);
+        cx.refund_limit(limit, &sign_in::client(cx, sign_in::WHOLE_SHOP), codes as u32);
     }
     result
 }
@@ -185,12 +188,12 @@ pub(crate) async fn limit_free_order<T>(
     // Scale the cost so that the largest basket allowed uses up the whole limit. A ticket thus costs more when few are
     // left.
     let available = offer::load(cx, basket.id.event_id).await?.offer.tickets;
-    let tickets = (tickets * TICKETS_MAX / basket_max(available)).min(TICKETS_MAX);
-    sign_in::limit_client(cx, &FREE_TICKETS, basket.id.event_id, tickets)?;
-    let mailbox = sign_in::limit_inbox(cx, &FREE_ORDERS, email)
-        .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, tickets))?;
+    let cost = (tickets * TICKETS_MAX / basket_max(available)).min(TICKETS_MAX);
+    sign_in::limit_client(cx, &FREE_TICKETS, basket.id.event_id, cost)?;
+    let mailbox = sign_in::limit_mailbox(cx, &FREE_ORDERS, email)
+        .inspect_err(|_| cx.refund_limit(&FREE_TICKETS, &client, cost))?;
     order.await.inspect_err(|_| {
-        cx.refund_limit(&FREE_TICKETS, &client, tickets);
+        cx.refund_limit(&FREE_TICKETS, &client, cost);
         cx.refund_limit(&FREE_ORDERS, &mailbox, 1);
     })
 }

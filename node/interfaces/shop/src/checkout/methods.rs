@@ -3,7 +3,6 @@
 use crate::prelude::*;
 use crate::sandbox;
 
-/// The name of bank transfer as a provider.
 pub const BANK_TRANSFER: &str = "bank_transfer";
 const OPTION_BYTES_MAX: usize = 200;
 

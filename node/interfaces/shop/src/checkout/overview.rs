@@ -1,4 +1,5 @@
-//! `/basket`: sorts a browser's holds into the fewest baskets that can each be paid at once, and says why they are apart.
+//! `/basket`: groups a browser's holds into the fewest baskets that can each be paid at once, and explains why they are
+//! separate.
 //!
 //! Every page links here with the same URL, so public pages stay cacheable.
 
@@ -9,12 +10,16 @@ use super::state::{self, HeldBasket};
 use super::{cookie, summary};
 use crate::prelude::*;
 
-type Part = (Basket, HeldBasket);
+/// One event's part of a basket, with its live hold.
+struct Part {
+    basket: Basket,
+    held: HeldBasket,
+}
 
 #[derive(Default)]
 pub struct Overview {
     baskets: Vec<Vec<Part>>,
-    /// The parts that have expired or cannot be read now, each with the text that says so.
+    /// The parts that have expired or cannot be read now, each with the key of the text that says so.
     inactive: Vec<(Basket, &'static str)>,
 }
 
@@ -25,7 +30,7 @@ impl Overview {
         let reads = Vec::from_iter(parts.iter().map(|part| read_part(cx, part.clone())));
         for (result, part) in join_all(reads).await.into_iter().zip(parts) {
             match result {
-                Ok((_, HeldBasket { hold, .. })) if is_ordered(&hold) => {}
+                Ok(part) if is_ordered(&part.held.hold) => {}
                 Ok(part) => live.push(part),
                 Err(Error::Refused(refusal)) if refusal.is("HOLD_EXPIRED") => {
                     overview.inactive.push((part, "basket.expired"))
@@ -34,12 +39,12 @@ impl Overview {
                 Err(_) => {}
             }
         }
-        overview.inactive.retain(|(old, _)| live.iter().all(|(new, _)| new.id.event_id != old.id.event_id));
+        overview.inactive.retain(|(old, _)| live.iter().all(|new| new.basket.id.event_id != old.id.event_id));
         // A payment keeps its holds together, so sort those first.
-        live.sort_by_key(|(_, held)| held.hold.open_payment.is_none());
+        live.sort_by_key(|part| part.held.hold.open_payment.is_none());
         for part in live {
-            let fits = |basket: &&mut Vec<Part>| match &basket[0].1.hold.basket {
-                Some(started) => BasketId::all_of(started).contains(&part.0.id),
+            let fits = |basket: &&mut Vec<Part>| match &basket[0].held.hold.basket {
+                Some(started) => BasketId::all_of(started).contains(&part.basket.id),
                 None => conflict(basket, std::slice::from_ref(&part)).is_none(),
             };
             match overview.baskets.iter_mut().find(fits) {
@@ -61,7 +66,7 @@ impl Overview {
     /// Makes the cookie list exactly these parts. If they are too many, it drops inactive ones.
     pub fn save(&self, cx: &Context) {
         let inactive = self.inactive.iter().map(|(part, _)| part);
-        let live = self.baskets.iter().flatten().map(|(part, _)| part);
+        let live = self.baskets.iter().flatten().map(|part| &part.basket);
         cookie::write(cx, inactive.chain(live).cloned().collect());
     }
 }
@@ -80,19 +85,19 @@ async fn read_part(cx: &Context, mut part: Basket) -> Result<Part, Error> {
     if part.registered.as_ref().is_some_and(Vec::is_empty) {
         part.registered = Some(state::registered(cx, &part.id, &held.hold));
     }
-    Ok((part, held))
+    Ok(Part { basket: part, held })
 }
 
 fn join(parts: &[Part]) -> Basket {
-    Basket::join(parts.iter().map(|(part, _)| part.clone())).unwrap_or_default()
+    Basket::join(parts.iter().map(|part| part.basket.clone())).unwrap_or_default()
 }
 
 /// Returns the key of the text that says why two baskets cannot be paid together.
 fn conflict(one: &[Part], other: &[Part]) -> Option<&'static str> {
-    let (parts, held): (Vec<_>, Vec<_>) = one.iter().chain(other).map(|(part, held)| (part, held)).unzip();
+    let (parts, held): (Vec<_>, Vec<_>) = one.iter().chain(other).map(|part| (&part.basket, &part.held)).unzip();
     let (event, offer) = (&held[0].sale.event, &held[0].sale.offer);
     let any = |test: &dyn Fn(&HeldBasket) -> bool| held.iter().any(|it| test(it));
-    let has_event = |(part, _): &Part| one.iter().any(|it| it.0.id.event_id == part.id.event_id);
+    let has_event = |part: &Part| one.iter().any(|it| it.basket.id.event_id == part.basket.id.event_id);
     let reasons = [
         (any(&|it| it.sale.event.organiser != event.organiser), "basket.apart.organiser"),
         (any(&|it| it.sale.event.test_mode != event.test_mode), "basket.apart.test_mode"),
@@ -117,14 +122,14 @@ pub(crate) async fn notices(cx: &Context, basket: &Basket) -> Markup {
         return html! {};
     }
     let overview = Box::pin(Overview::read(cx, cookie::with(cx, basket))).await;
-    let own = overview.baskets.iter().find(|parts| parts.iter().any(|it| it.0.id == basket.id));
+    let own = overview.baskets.iter().find(|parts| parts.iter().any(|it| it.basket.id == basket.id));
     let notice = |text: String, path: &str, label: &str| {
         ui::notice(Tone::Info, html! { (text) " " a href=(cx.url(path)) { (label) } })
     };
     let mut notices = Vec::new();
     for parts in &overview.baskets {
-        let others = parts.iter().filter(|it| !basket.contains(&it.0.id));
-        let titles = Vec::from_iter(others.map(|it| summary::title(cx, &it.1.dated_event))).join("; ");
+        let others = parts.iter().filter(|it| !basket.contains(&it.basket.id));
+        let titles = Vec::from_iter(others.map(|it| summary::title(cx, &it.held.dated_event))).join("; ");
         if titles.is_empty() {
             continue;
         }
@@ -167,10 +172,10 @@ pub async fn page(cx: Context) -> Reply {
         h1 { (cx.t("basket.title")) }
         @for (at, parts) in overview.baskets.iter().enumerate() {
             section.card {
-                @for (part, held) in parts {
+                @for Part { basket, held } in parts {
                     div {
                         h2 { (summary::title(&cx, &held.dated_event)) }
-                        p { (cx.tn("checkout.tickets", part.tickets.len())) " · " (held.money(&cx, held.due())) }
+                        p { (cx.tn("checkout.tickets", basket.tickets.len())) " · " (held.money(&cx, held.due())) }
                         p.small.muted {
                             (cx.tf("checkout.reserved_until", &[("time", &summary::deadline(&cx, held, held.hold.deadline_ms))]))
                         }
@@ -196,7 +201,6 @@ pub async fn page(cx: Context) -> Reply {
     Page::new(&cx, cx.t("basket.title")).narrow().show(body).await
 }
 
-/// Removes an inactive part from the list.
 pub async fn forget(cx: Context) -> Reply {
     let mut overview = Overview::read(&cx, cookie::read(&cx)).await;
     overview.inactive.retain(|(part, _)| part.id.event_id.to_string() != cx.value("forget"));

@@ -39,11 +39,11 @@ pub async fn start(
     let provider = match offered.or(providers.first()) {
         // The chosen method is no longer offered. Never substitute another one silently.
         Some(other) if other.name != *chosen && !chosen.is_empty() && held.due() > 0 => {
-            return Err(Error::Invalid(cx.t("checkout.method_gone").into()));
+            return Err(cx.invalid("checkout.method_gone"));
         }
         Some(provider) => provider.name.as_str(),
         None if held.due() == 0 => "",
-        None => return Err(Error::Invalid(cx.t("checkout.no_provider").into())),
+        None => return Err(cx.invalid("checkout.no_provider")),
     };
     // The buyer may have followed a link since the tickets were chosen.
     super::referral::attach(cx, basket).await;
@@ -75,7 +75,7 @@ async fn next_attempt(
         match send(cx, basket, held, request).await {
             // The provider has just refused this attempt, and would refuse the next one too.
             Ok(Some(payment)) if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms => {
-                return Err(Error::Invalid(cx.t("after.unsupported").into()));
+                return Err(cx.invalid("after.unsupported"));
             }
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
             // The attempt was abandoned. A season ticket is exempt, because its payment is also `Closing` once it is
@@ -90,11 +90,11 @@ async fn next_attempt(
             Err(error) => return Err(error),
         }
     }
-    Err(Error::Invalid(cx.t("checkout.too_many_attempts").into()))
+    Err(cx.invalid("checkout.too_many_attempts"))
 }
 
 fn is_used_attempt(refusal: &Refusal) -> bool {
-    ["KEY_REUSED", "UNKNOWN_PAYMENT", "ORDER_ID_IN_USE", "PAYMENT_OPEN"].contains(&refusal.reason.as_str())
+    refusal.is_any(&["KEY_REUSED", "UNKNOWN_PAYMENT", "ORDER_ID_IN_USE", "PAYMENT_OPEN"])
 }
 
 /// Repeats the call that started the open payment, which returns its page again.
@@ -112,7 +112,7 @@ pub async fn resume(
     match send(cx, basket, held, request).await {
         Ok(payment) => page_url(cx, basket, payment),
         Err(Error::Refused(refusal)) if refusal.is("KEY_REUSED") || refusal.is("BAD_REQUEST") => {
-            Err(Error::Invalid(cx.t("checkout.other_details").into()))
+            Err(cx.invalid("checkout.other_details"))
         }
         Err(error) => Err(error),
     }
@@ -123,7 +123,7 @@ pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Resu
     let request = api::AbandonPaymentRequest { event_id: basket.id.event_id, order_id: open.order_id.clone() };
     let payment = cx.call(request).await?.payment.unwrap_or_default();
     if payment.state() == api::PaymentState::Awaiting || open.transfer.is_some() && payment.state() == open.state() {
-        return Err(Error::Invalid(cx.t("checkout.on_its_way").into()));
+        return Err(cx.invalid("checkout.on_its_way"));
     }
     Ok(())
 }
@@ -140,7 +140,6 @@ fn request(cx: &Context, basket: &Basket, order_id: Bytes, provider: &str) -> ap
     }
 }
 
-/// Adds the buyer's contact, the holders and the buying group.
 fn add_details(cx: &Context, basket: &Basket, held: &HeldBasket, request: &mut api::StartPaymentRequest) {
     let problems = &mut FormErrors::default();
     let mut contact = contact(cx, basket, held, problems);
@@ -220,7 +219,7 @@ fn basket_request(
     let part_request = |payment, held: &HeldBasket| api::BasketPart {
         payment: Some(payment),
         total: held.price.total,
-        gift_card: held.gift_card.clone().unwrap_or_default().0,
+        gift_card: held.gift_card.clone().map(|(code, _)| code).unwrap_or_default(),
         gift_card_amount: held.credit,
     };
     let mut parts = Vec::new();
@@ -251,7 +250,7 @@ fn page_url(cx: &Context, basket: &Basket, payment: Option<api::Payment>) -> Res
     let back = return_url(cx, basket, &payment.order_id);
     let url = sandbox::payment_url(cx, basket.id.event_id, &payment, &back);
     if url.is_empty() {
-        return Err(Error::Invalid(cx.t("checkout.unsupported_amount").into()));
+        return Err(cx.invalid("checkout.unsupported_amount"));
     }
     Ok(Some(url))
 }

@@ -10,7 +10,7 @@ use crate::{format, orders};
 
 /// Leads from the order link in an email back to the basket, on any device.
 pub async fn reopen(cx: Context) -> Reply {
-    let link = OrderLink::read(&cx, cx.param("token"))?;
+    let link = OrderLink::from_path(&cx)?;
     let link = orders::open_awaited(&cx, link).await?.link;
     let (event_id, payment) = (link.event_id, link.payment(&cx).await?);
     let id = BasketId::new(event_id, &payment.hold_id);
@@ -70,7 +70,7 @@ pub async fn show(
     let can_switch = transfer.is_some_and(|it| it.received == 0)
         && held.providers(basket).iter().any(|it| it.name != super::BANK_TRANSFER);
     let body = html! {
-        div class="stack tight" {
+        div.stack.tight {
             h1 { (title) }
             p.lead id="pending" { (cx.tf(lead, &[("time", &until)])) }
         }
@@ -113,7 +113,7 @@ fn instructions(cx: &Context, held: &HeldBasket, payment: &api::Payment, transfe
     let plain_amount = format::decimal(due, held.price.decimals);
     // An IBAN starts with a country code. Otherwise the field holds a domestic account number.
     let (account_kind, account) = if transfer.iban.starts_with(char::is_alphabetic) {
-        ("iban", in_fours(&transfer.iban))
+        ("iban", in_groups_of_four(&transfer.iban))
     } else {
         ("number", transfer.iban.clone())
     };
@@ -121,7 +121,7 @@ fn instructions(cx: &Context, held: &HeldBasket, payment: &api::Payment, transfe
     // Each row has its name, what it shows, and what its button copies.
     let rows = [
         ("amount", held.money(cx, due), plain_amount.as_str()),
-        ("reference", in_fours(reference), reference),
+        ("reference", in_groups_of_four(reference), reference),
         ("holder", holder.clone(), holder),
         (account_kind, account, &transfer.iban),
         ("bic", transfer.bic.clone(), &transfer.bic),
@@ -137,13 +137,13 @@ fn instructions(cx: &Context, held: &HeldBasket, payment: &api::Payment, transfe
                 cx.tf("pending.transfer.received", &[("amount", &held.money(cx, transfer.received))])))
         }
         section.card {
-            ul class="list bank-details" {
-                @for (name, shown, copied) in rows.iter().filter(|row| !row.1.is_empty()) {
+            ul.list.bank-details {
+                @for (name, shown, copied) in rows.iter().filter(|(_, shown, _)| !shown.is_empty()) {
                     @let label = cx.t(&format!("pending.transfer.{name}"));
                     li {
-                        div.grow { span class="small muted" { (label) } b id=(name) translate="no" { (shown) } }
+                        div.grow { span.small.muted { (label) } b id=(name) translate="no" { (shown) } }
                         @if !copied.is_empty() {
-                            button class="button small js-only no-print" type="button" data-copy=(copied)
+                            button.button.small.js-only.no-print type="button" data-copy=(copied)
                                 data-done=(cx.t("pending.copied")) {
                                 (cx.t("pending.copy")) span.sr-only { " " (label) }
                             }
@@ -157,7 +157,7 @@ fn instructions(cx: &Context, held: &HeldBasket, payment: &api::Payment, transfe
     }
 }
 
-fn in_fours(text: &str) -> String {
+fn in_groups_of_four(text: &str) -> String {
     let characters = Vec::from_iter(text.chars());
     Vec::from_iter(characters.chunks(4).map(String::from_iter)).join(" ")
 }

@@ -1,5 +1,5 @@
-//! Referral links. A link is a private page that puts its code into a session cookie, so that the event's page stays the
-//! same for everybody. From the hold on, the engine has the code. No failure here stops a sale.
+//! Referral links, which earn their owner a commission. A link stores its code in a session cookie, so that the event's
+//! page stays cacheable. The code is then attached to the buyer's holds. No failure here stops a sale.
 
 use futures::future::join_all;
 use tokio::time::timeout;
@@ -14,7 +14,6 @@ const CODE_BYTES_MAX: usize = 64;
 /// The longest that a referral may delay a buyer.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Remembers a link's code, and leads to its event.
 pub async fn follow(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     // The code is encoded like the name of a form field.
@@ -30,7 +29,7 @@ pub async fn follow(cx: Context) -> Reply {
 
 /// Returns the event and the code of each link that this browser has followed, newest first.
 fn followed(cx: &Context) -> Vec<(u64, String)> {
-    cx.cookie(COOKIE).and_then(|it| cx.unseal(COOKIE, it).ok()).unwrap_or_default()
+    cx.sealed_cookie(COOKIE).unwrap_or_default()
 }
 
 fn remember(cx: &Context, event_id: u64, code: &str) {
@@ -39,7 +38,7 @@ fn remember(cx: &Context, event_id: u64, code: &str) {
         links.retain(|it| *it != link);
         links.insert(0, link);
         links.truncate(LINKS_MAX);
-        cx.set_cookie(COOKIE, &cx.seal(COOKIE, &links, u64::MAX), None);
+        cx.set_sealed_cookie(COOKIE, &links);
     }
 }
 
@@ -47,7 +46,7 @@ fn remember(cx: &Context, event_id: u64, code: &str) {
 pub async fn attach(cx: &Context, basket: &Basket) {
     // A code that came with this request is not in the cookie yet.
     let mut links = Vec::from_iter(basket.parts().map(|it| (it.id.event_id, cx.value(&it.field("code")).to_owned())));
-    links.retain(|it| !it.1.is_empty());
+    links.retain(|(_, code)| !code.is_empty());
     links.truncate(LINKS_MAX);
     links.extend(followed(cx));
     if links.is_empty() {

@@ -16,7 +16,7 @@ pub async fn renew(cx: &Context, basket: &mut Basket) -> Result<String, Error> {
         }
         match renew_part(cx, &part).await? {
             Placed::Elsewhere(path) => return Ok(path),
-            Placed::Held(renewed, its_note) => (parts[at], note) = (*renewed, note.max(its_note)),
+            Placed::Held(renewed, part_note) => (parts[at], note) = (*renewed, note.max(part_note)),
         }
         *basket = Basket::join(parts.clone()).unwrap_or_default();
         if at + 1 < parts.len() {
@@ -44,6 +44,10 @@ pub async fn is_live(cx: &Context, part: &Basket) -> Result<bool, Error> {
     }
 }
 
+fn renewal_code(cx: &Context, basket: &Basket) -> Option<Vec<u8>> {
+    hex::decode(cx.cookie(RENEWAL_COOKIE)?.strip_prefix(&hex::encode(&basket.id.hold))?).ok()
+}
+
 async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
     if basket.id.is_season() {
         // A season ticket's holds do not all expire at the same moment, so release any that remain.
@@ -52,10 +56,7 @@ async fn renew_part(cx: &Context, basket: &Basket) -> Result<Placed, Error> {
     let selection = Selection {
         event_id: basket.id.event_id,
         other_event_ids: basket.id.other_event_ids.clone(),
-        renewal_code: (cx.cookie(RENEWAL_COOKIE))
-            .and_then(|it| hex::decode(it.strip_prefix(&hex::encode(&basket.id.hold))?).ok())
-            .unwrap_or_default()
-            .into(),
+        renewal_code: renewal_code(cx, basket).unwrap_or_default().into(),
         lines: basket.lines(),
         codes: basket.codes.clone(),
         trip: basket.trip(),

@@ -1,4 +1,4 @@
-//! Shows where a hold's places are. The plan is a picture that all buyers share, and the page has only the marks.
+//! Draws where a hold's seats are. All buyers share one picture of the plan, and the page adds only the marks.
 
 use std::collections::BTreeSet;
 
@@ -9,6 +9,7 @@ use crate::prelude::*;
 
 /// The number of seats in a close-up, besides the buyer's.
 const NEIGHBOURS_MAX: usize = 60;
+const CORNERS_MAX: usize = 24;
 
 /// Renders nothing without a plan, or if the plan does not draw these places.
 pub fn render(cx: &Context, held: &HeldBasket) -> Markup {
@@ -17,18 +18,19 @@ pub fn render(cx: &Context, held: &HeldBasket) -> Markup {
     };
     let (tickets, frame) = (&held.hold.tickets, plan.frame);
     let seats = Vec::from_iter(BTreeSet::from_iter(tickets.iter().filter_map(|it| Some((it.section, it.seat?)))));
-    let points = seats.iter().filter_map(|it| held.seat(it.0, Some(it.1)));
+    let points = seats.iter().filter_map(|&(section, seat)| held.seat(section, Some(seat)));
     let points = Vec::from_iter(points.map(|seat| [seat.x, seat.y]));
     let standing = tickets.iter().filter(|it| it.seat.is_none() && !it.is_add_on);
-    let areas =
-        Vec::from_iter(BTreeSet::from_iter(standing.map(|it| it.section as usize)).into_iter().filter_map(|at| {
-            let corners = plan.map.sections.get(at)?.outline.as_chunks::<2>().0;
-            (!corners.is_empty()).then(|| frame.polygon(corners, 24))
-        }));
+    let standing_sections = BTreeSet::from_iter(standing.map(|it| it.section as usize));
+    let areas = Vec::from_iter(standing_sections.into_iter().filter_map(|section| {
+        let (corners, _) = plan.map.sections.get(section)?.outline.as_chunks::<2>();
+        (!corners.is_empty()).then(|| frame.polygon(corners, CORNERS_MAX))
+    }));
     // A plan repeats its seats for every time slot or leg, so the whole of it shows no real place.
     let has_overview = !tickets.iter().any(|it| it.is_timed && !it.is_add_on) && held.trip.is_none();
-    let is_one_section = seats.windows(2).all(|pair| pair[0].0 == pair[1].0);
-    let section = seats.first().and_then(|it| plan.points.get(it.0 as usize));
+    // Seats in one section get a close-up, unless the overview already shows single seats.
+    let is_one_section = seats.array_windows::<2>().all(|[(one, _), (next, _)]| one == next);
+    let section = seats.first().and_then(|(section, _)| plan.points.get(*section as usize));
     let section = section.filter(|_| is_one_section && (!has_overview || frame.dot() < CELL));
     if points.is_empty() && areas.is_empty() || !has_overview && section.is_none() {
         return html! {};
@@ -81,10 +83,10 @@ fn close_up(section: &[[f64; 2]], own: &[[f64; 2]], pitch: f64) -> Markup {
         all.fold(f64::MAX, f64::min)
     };
     let points = section.iter().map(|it| (squared_distance(*it), *it));
-    let mut near = Vec::from_iter(points.filter(|it| it.0 < (6.0 * pitch).powi(2)));
-    near.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let mut near = Vec::from_iter(points.filter(|(distance, _)| *distance < (6.0 * pitch).powi(2)));
+    near.sort_by(|(a, _), (b, _)| a.total_cmp(b));
     near.truncate(own.len() + NEIGHBOURS_MAX);
-    let near = Vec::from_iter(near.into_iter().map(|it| it.1));
+    let near = Vec::from_iter(near.into_iter().map(|(_, point)| point));
     let frame = Frame::around(&near, pitch);
     html! {
         svg viewBox=(frame.view_box()) aria-hidden="true" {
@@ -96,10 +98,10 @@ fn close_up(section: &[[f64; 2]], own: &[[f64; 2]], pitch: f64) -> Markup {
 
 /// Returns whether sorted seats follow each other in one row, without an aisle between them.
 fn are_adjacent(plan: &Plan, seats: &[(u32, u32)]) -> bool {
-    let find = |(section, seat): (u32, u32)| plan.seat(api::SeatRef { section, seat });
-    seats.windows(2).all(|pair| {
-        find(pair[0]).zip(find(pair[1])).is_some_and(|((row, seat), (next_row, _))| {
-            std::ptr::eq(row, next_row) && pair[1].1 == pair[0].1 + 1 && !seat.aisle_after
+    let find = |section, seat| plan.seat(api::SeatRef { section, seat });
+    seats.array_windows::<2>().all(|&[(section, index), (next_section, next_index)]| {
+        find(section, index).zip(find(next_section, next_index)).is_some_and(|((row, seat), (next_row, _))| {
+            std::ptr::eq(row, next_row) && next_index == index + 1 && !seat.aisle_after
         })
     })
 }

@@ -14,7 +14,6 @@ use crate::prelude::*;
 use crate::{queue, terms, timetable, voucher};
 
 pub enum State {
-    /// The seats are reserved.
     Held(Box<HeldBasket>),
     /// The payment provider, or one of a season's events, has not confirmed the outcome yet.
     Settling,
@@ -82,7 +81,7 @@ impl HeldBasket {
         let parts = Vec::from_iter(basket.parts().zip(std::iter::once(&mut *self).chain(&mut others)));
         for (part, held) in parts {
             if held.credit == 0 {
-                held.gift_card = apply_voucher(cx, part, &code).await?.1;
+                (_, held.gift_card) = apply_voucher(cx, part, &code).await?;
             }
             if let Some((_, card)) = &held.gift_card {
                 let left = unreserved.entry(card.number).or_insert(card.balance - card.reserved);
@@ -114,8 +113,8 @@ impl HeldBasket {
             add_price(&mut price, &part);
         }
         let parts = hold.basket.as_ref().map_or(&[][..], |it| &it.parts);
-        let part = parts.iter().find(|it| it.event_id == id.event_id).map(|it| it.total);
-        let (credit, gift_card) = match part.or(hold.open_payment.as_ref().map(|it| it.amount)) {
+        let due_in_basket = parts.iter().find(|it| it.event_id == id.event_id).map(|it| it.total);
+        let (credit, gift_card) = match due_in_basket.or(hold.open_payment.as_ref().map(|it| it.amount)) {
             Some(due) => ((price.total - due).max(0), None),
             None if basket.voucher.is_empty() => (0, None),
             None => apply_voucher(cx, basket, &basket.voucher).await?,
@@ -131,8 +130,7 @@ impl HeldBasket {
         let plan = if sale.offer.has_seats { plan(cx, id.event_id).await.ok() } else { None };
         let mut price_list = None;
         if !basket.codes.is_empty() {
-            let event_id = id.event_id;
-            price_list = cx.cached(api::GetPriceListRequest { event_id }, 5).await.ok();
+            price_list = cx.cached(api::GetPriceListRequest { event_id: id.event_id }, TtlSecs(5)).await.ok();
         }
         Ok(HeldBasket {
             price_list,
@@ -165,7 +163,6 @@ impl HeldBasket {
         std::iter::once(self).chain(&self.others)
     }
 
-    /// Returns the part that expires first.
     pub(crate) fn soonest(&self) -> &HeldBasket {
         self.parts().min_by_key(|it| it.hold.deadline_ms).unwrap_or(self)
     }
@@ -204,7 +201,6 @@ impl HeldBasket {
         self.credit > 0 && self.gift_card.is_none() && self.hold.basket.is_none()
     }
 
-    /// Returns the amount to pay for all parts.
     pub fn due(&self) -> i64 {
         self.parts().map(|it| it.price.total - it.credit).sum()
     }
@@ -269,7 +265,6 @@ fn add_price(sum: &mut api::Price, price: &api::Price) {
     }
 }
 
-/// Adds up amounts by name.
 pub(crate) fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]) {
     for part in parts {
         match sums.iter_mut().find(|sum| sum.name == part.name) {
@@ -303,13 +298,12 @@ pub(crate) async fn voucher_quote(
     }
 }
 
-/// Returns whether a hold waits for a bank transfer or a debit.
 pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
     hold.open_payment.as_ref().is_some_and(|payment| payment.state() == api::PaymentState::Processing)
 }
 
 pub(crate) fn is_hold_gone(refusal: &Refusal) -> bool {
-    ["HOLD_EXPIRED", "HOLD_RELEASED", "HOLD_CONFIRMED", "UNKNOWN_HOLD"].contains(&refusal.reason.as_str())
+    refusal.is_any(&["HOLD_EXPIRED", "HOLD_RELEASED", "HOLD_CONFIRMED", "UNKNOWN_HOLD"])
 }
 
 pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
@@ -336,7 +330,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
         Err(error) => return Err(error),
     };
     if !basket.others.is_empty()
-        && let Some(state) = broken_state(cx, basket).await?
+        && let Some(state) = partly_ended_state(cx, basket).await?
     {
         return Ok(state);
     }
@@ -382,7 +376,7 @@ async fn live_state(cx: &Context, basket: &Basket, held: HeldBasket) -> Result<S
 }
 
 /// Looks at the later parts of a basket in which some hold has ended. Returns `None` if its payments decide its state.
-async fn broken_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
+async fn partly_ended_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Error> {
     let (event_id, mut unpaid) = (basket.id.event_id, vec![basket.id.clone()]);
     for part in &basket.others {
         match part.id.read(cx, part.id.event_id).await {

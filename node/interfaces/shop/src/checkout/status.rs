@@ -13,7 +13,7 @@ fn refresh() -> Markup {
 
 fn checking(cx: &Context, state: &str, hint: &str) -> Markup {
     html! {
-        div class="card center" data-wait=(state) {
+        div.card.center data-wait=(state) {
             div.status-mark { span.spinner {} }
             h1 { (cx.t("checkout.checking")) }
             p.muted { (hint) }
@@ -36,7 +36,7 @@ pub async fn paying(cx: &Context, basket: &Basket, held: &HeldBasket, problems: 
             (cx.t("checkout.resume"))
         }
         button id="switch" class="button wide" name="do" value="switch" { (cx.t("checkout.switch")) }
-        p class="small muted" { (cx.t("checkout.cancel_hint")) }
+        p.small.muted { (cx.t("checkout.cancel_hint")) }
         button id="release" class="button quiet wide" name="do" value="release" { (cx.t("checkout.cancel")) }
     };
     let mut basket = basket.clone();
@@ -88,7 +88,7 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
     let money = summary::unused_payment_notice(cx, basket, &payments).await?;
     let body = html! {
         @if let Some(event) = &event { (ui::event_header(cx, event)) }
-        div class="card center" {
+        div.card.center {
             div.status-mark { (ui::icon(if is_expired { "clock" } else { "undo" })) }
             h1 { (title) }
             (problems.notice()) (summary::unused_choice_notice(cx))
@@ -109,10 +109,10 @@ pub async fn ended(cx: &Context, basket: &Basket, state: &State, problems: &Form
                     }
                 }))
             }
-            @if let Some(rest) = Basket::join(live) {
-                a id="rest" class="button wide" href=(cx.url(rest.path(cx))) { (cx.t("basket.rest")) }
+            @if let Some(still_held) = Basket::join(live) {
+                a id="rest" class="button wide" href=(cx.url(still_held.path(cx))) { (cx.t("basket.rest")) }
             }
-            a class="button wide" href=(change::new_choice_url(cx, ended.first().unwrap_or(basket))) { (cx.t("checkout.choose_others")) }
+            a.button.wide href=(change::new_choice_url(cx, ended.first().unwrap_or(basket))) { (cx.t("checkout.choose_others")) }
         }
     };
     summary::page(cx, basket, title).narrow().show(body).await

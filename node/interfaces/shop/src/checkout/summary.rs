@@ -18,7 +18,7 @@ const COUNTDOWN_MS_MAX: u64 = 2 * 3_600_000;
 struct Fingerprints(Memo<(String, i64, String), String>);
 
 pub fn page(cx: &Context, basket: &Basket, title: &str) -> Page {
-    Page::new(cx, title).event(basket.id.event_id).style("checkout.css").script("checkout.js").step(2)
+    Page::new(cx, title).event(basket.id.event_id).style("checkout.css").script("checkout.js").step(Progress::Checkout)
 }
 
 /// Writes a deadline with the venue's time zone, because the buyer may be in another.
@@ -92,18 +92,24 @@ pub(crate) fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicke
     }
 }
 
-/// Returns the refund terms, and a fingerprint of them, the date and the venue. The buyer agrees to those as shown.
-pub async fn conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Markup, String) {
-    let (mut parts, mut fingerprints) = (Vec::new(), String::new());
+/// What the buyer agrees to by paying.
+pub struct Conditions {
+    pub terms: Markup,
+    /// Covers the refund terms, the date and the venue.
+    pub fingerprint: String,
+}
+
+pub async fn conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> Conditions {
+    let (mut parts, mut fingerprint) = (Vec::new(), String::new());
     for (part, held) in basket.parts().zip(held.parts()) {
         let (terms, shown) = part_conditions(cx, part, held).await;
         parts.push((&held.dated_event, terms));
-        fingerprints += &shown;
+        fingerprint += &shown;
     }
     let terms = html! {
         @for (event, terms) in &parts { @if parts.len() > 1 { b { (title(cx, event)) } } (terms) }
     };
-    (terms, fingerprints)
+    Conditions { terms, fingerprint }
 }
 
 async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (Markup, String) {
@@ -153,7 +159,7 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
     let added_tax = price.total - amounts.sum::<i64>();
     let row = |label: &str, amount: i64| {
         html! {
-            div class="small muted" { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } }
+            div.small.muted { dt { (label) } dd { @if amount < 0 { "−" } (held.money(cx, amount.abs())) } }
         }
     };
     html! {
@@ -189,7 +195,7 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
             (total)
         }
         @if price.tax > added_tax {
-            p class="small muted tax" { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
+            p.small.muted.tax { (cx.tf("checkout.tax_included", &[("tax", &held.money(cx, price.tax))])) }
         }
     }
 }
@@ -212,7 +218,7 @@ pub(crate) async fn unused_payment_notice(
         _ => ("checkout.refunded", refunds),
     };
     let sale = offer::load(cx, basket.id.event_id).await?;
-    let amount = cx.money(amount, &sale.offer.currency, sale.offer.decimals);
+    let amount = sale.money(cx, amount);
     let wait = (key == "checkout.refunding").then_some("refunding");
     Ok(Some(html! { div data-wait=[wait] { (ui::notice(Tone::Info, cx.tf(key, &[("amount", &amount)]))) } }))
 }

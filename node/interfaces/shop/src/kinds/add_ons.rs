@@ -33,6 +33,7 @@ pub async fn page(cx: Context) -> Reply {
     let starts = BTreeSet::from_iter(add_ons.map(|it| it.starts_ms)).into_iter();
     let (starts, mut other_days): (Vec<u64>, Vec<u64>) = starts.partition(|it| *it == 0 || day_of(*it) == day);
     other_days.dedup_by_key(|it| day_of(*it));
+    // List each add-on once, if the order allows it.
     let mut products =
         Vec::from_iter(starts.into_iter().flat_map(|at_ms| products::list(&picker, &inventory, Some(at_ms))));
     let mut seen = BTreeSet::new();
@@ -64,7 +65,7 @@ pub async fn page(cx: Context) -> Reply {
                 (picker.submit_bar(problem.as_ref(), html! {}))
             }))
         }
-        p { a.button.quiet href=(cx.url(order.link.path(&cx))) { (ui::icon("left")) (cx.t("after.back")) } }
+        (ui::back_link(&cx.url(order.link.path(&cx)), cx.t("after.back")))
     };
     let header = ui::event_header(&cx, &picker.sale.event);
     picker.show(header, cx.t("kinds.buy_add_ons"), problem, body).await
@@ -74,7 +75,7 @@ async fn hold(picker: &PickerRequest, order: &Order, products: &[Product]) -> Re
     let cx = &picker.cx;
     let placed = place_add_ons(cx, order, products::lines(cx, products)?).await;
     placed.map_err(|error| match error {
-        Error::Refused(refusal) if refusal.is("ADDITION_ALONE") => Error::Invalid(cx.t("kinds.later_too_many").into()),
+        Error::Refused(refusal) if refusal.is("ADDITION_ALONE") => cx.invalid("kinds.later_too_many"),
         error => products::explain_shortage(cx, products, error),
     })
 }

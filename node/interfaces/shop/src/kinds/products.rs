@@ -11,10 +11,9 @@ use api::SectionKind;
 use api::hold_line::Line;
 
 use super::visit::{PickerRequest, count};
+use crate::offer::FEW_TICKETS;
 use crate::prelude::*;
 
-/// Up to this number, the page says how many tickets are left.
-pub(crate) const LOW_STOCK_THRESHOLD: u32 = 10;
 /// The limit of the API. A category with more sections is searched as a whole.
 const LISTED_SECTIONS_MAX: usize = 100;
 
@@ -44,7 +43,6 @@ pub struct Product {
 pub struct Price {
     pub ticket_type: String,
     pub name: String,
-    /// The all-in price of one ticket, if it is known.
     pub total: Option<i64>,
     /// The part of it that an order pays only once.
     pub order_fees: i64,
@@ -249,7 +247,7 @@ fn row(picker: &PickerRequest, product: &Product, price: &Price, preset: u32) ->
                 }
             }
             @if product.left > 0 || cx.number(&field).is_some_and(|requested| requested > 0) {
-                (ui::stepper(cx, &field, &label, preset, 0, product.left.min(picker.tickets_max)))
+                (ui::stepper(cx, &field, &label, preset, 0..=product.left.min(picker.tickets_max)))
             }
         }
     }
@@ -264,7 +262,7 @@ fn badge(picker: &PickerRequest, product: &Product) -> Markup {
         }
         0 if product.is_on_sale => ui::badge(Tone::Danger, cx.t("kinds.sold_out")),
         0 => ui::badge(Tone::Info, cx.t("kinds.not_on_sale")),
-        1..=LOW_STOCK_THRESHOLD => ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)])),
+        1..=FEW_TICKETS => ui::badge(Tone::Warning, cx.tf("kinds.left", &[("n", &product.left)])),
         _ => html! {},
     }
 }
@@ -302,10 +300,10 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
     let mut requested =
         cx.fields().iter().filter(|(field, value)| field.starts_with("n.") && !matches!(value.trim(), "" | "0"));
     if requested.any(|(field, _)| !valid_fields.contains(field)) {
-        return Err(Error::Invalid(cx.t("kinds.withdrawn").into()));
+        return Err(cx.invalid("kinds.withdrawn"));
     }
     if lines.is_empty() {
-        return Err(Error::Invalid(cx.t("kinds.none_chosen").into()));
+        return Err(cx.invalid("kinds.none_chosen"));
     }
     Ok(lines)
 }
@@ -335,16 +333,12 @@ pub(crate) fn explain_shortage(cx: &Context, products: &[Product], error: Error)
 
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
 pub(crate) fn shown_total(cx: &Context) -> Option<i64> {
-    let (mut total, mut order_fees) = (0_i64, 0);
+    let mut shown = Vec::new();
     for (field, _) in cx.fields().iter().filter(|(field, _)| field.starts_with("n.")) {
         let count = count(cx, field).ok()?;
         if count > 0 {
-            let (price, fees) = cx.value(&format!("shown.{field}")).split_once(':')?;
-            let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
-            // Each shown price includes the order fees, which are charged only once.
-            total = total.checked_add(price.checked_sub(fees)?.checked_mul(count.into())?)?;
-            order_fees = fees.max(order_fees);
+            shown.push((cx.value(&format!("shown.{field}")), count));
         }
     }
-    total.checked_add(order_fees)
+    crate::total::sum_shown_prices(&shown)
 }

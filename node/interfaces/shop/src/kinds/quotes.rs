@@ -4,13 +4,9 @@ use super::products::{Price, Product};
 use super::visit::PickerRequest;
 use crate::prelude::*;
 
-/// How long the engine's responses are cached, in seconds.
-const QUOTE_TTL_S: u64 = 2;
-const PRICE_LIST_TTL_S: u64 = 5;
-
 /// Returns the total for one ticket. `request` supplies the trip and the promo codes.
 async fn quote_one(
-    visit: &PickerRequest,
+    picker: &PickerRequest,
     product: &Product,
     ticket_type: &str,
     request: api::QuoteTicketsRequest,
@@ -21,35 +17,34 @@ async fn quote_one(
         section: product.sections.first().copied(),
     }];
     let request = api::QuoteTicketsRequest {
-        event_id: visit.event_id(),
+        event_id: picker.event_id(),
         lines,
-        member: visit.sale.viewer.clone().unwrap_or_default().class,
+        member: picker.sale.viewer.clone().unwrap_or_default().class,
         ..request
     };
-    let quote = visit.cx.cached_prices(request, QUOTE_TTL_S, visit.cx.risen_total()).await?;
+    let quote = picker.cx.cached_prices(request, TtlSecs(2), picker.cx.risen_total()).await?;
     Ok(quote.price.as_ref().map_or(0, |price| price.total))
 }
 
 /// Replaces the cheapest trip's price with this trip's. If the quote fails, the price first appears at checkout.
-pub(crate) async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
+pub(crate) async fn set_fares(picker: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
     for product in products {
         for at in 0..product.prices.len() {
             let request = api::QuoteTicketsRequest { trip: Some(trip.clone()), ..Default::default() };
-            let total = quote_one(visit, product, &product.prices[at].ticket_type, request).await;
+            let total = quote_one(picker, product, &product.prices[at].ticket_type, request).await;
             product.prices[at].total = total.ok();
         }
     }
 }
 
 /// Adds the ticket types that the buyer's code unlocks. Returns whether the engine has accepted the code.
-pub async fn unlock(visit: &PickerRequest, trip: Option<api::Trip>, products: &mut [Product]) -> Result<bool, Error> {
-    let (codes, event_id) = (visit.codes(), visit.event_id());
+pub async fn unlock(picker: &PickerRequest, trip: Option<api::Trip>, products: &mut [Product]) -> Result<bool, Error> {
+    let (codes, event_id) = (picker.codes(), picker.event_id());
     if codes.is_empty() {
         return Ok(false);
     }
     // If the engine is shedding quotes, the code is checked when the hold is placed.
-    let list_request = api::GetPriceListRequest { event_id };
-    let Ok(list) = visit.cx.cached(list_request, PRICE_LIST_TTL_S).await else {
+    let Ok(list) = picker.cx.cached(api::GetPriceListRequest { event_id }, TtlSecs(5)).await else {
         return Ok(false);
     };
     let request = api::QuoteTicketsRequest { codes, trip, ..Default::default() };
@@ -63,7 +58,7 @@ pub async fn unlock(visit: &PickerRequest, trip: Option<api::Trip>, products: &m
             if is_public && is_accepted {
                 continue;
             }
-            let total = match quote_one(visit, product, &listed.ticket_type, request.clone()).await {
+            let total = match quote_one(picker, product, &listed.ticket_type, request.clone()).await {
                 Ok(total) => Some(total),
                 Err(refusal) if refusal.reason.contains("CODE") => return Err(refusal.into()),
                 Err(_) => continue,
@@ -72,7 +67,7 @@ pub async fn unlock(visit: &PickerRequest, trip: Option<api::Trip>, products: &m
             let is_same_type = |price: &Price| price.ticket_type == listed.ticket_type;
             if !is_public && !product.prices.iter().any(is_same_type) {
                 let order_fees = product.prices.first().map_or(0, |price| price.order_fees);
-                let name = type_name(visit, &list, &listed.ticket_type);
+                let name = type_name(picker, &list, &listed.ticket_type);
                 product.prices.push(Price { ticket_type: listed.ticket_type.clone(), name, total, order_fees });
             }
         }
@@ -81,8 +76,8 @@ pub async fn unlock(visit: &PickerRequest, trip: Option<api::Trip>, products: &m
 }
 
 /// Looks up a ticket type's name in the price list, because the offer omits the types that need a code.
-fn type_name(visit: &PickerRequest, list: &api::GetPriceListResponse, id: &str) -> String {
+fn type_name(picker: &PickerRequest, list: &api::GetPriceListResponse, id: &str) -> String {
     let kind = list.ticket_types.iter().find(|kind| kind.ticket_type == id);
     let names = kind.into_iter().flat_map(|kind| &kind.names);
-    visit.cx.type_name(&visit.sale.event, id, names)
+    picker.cx.type_name(&picker.sale.event, id, names)
 }

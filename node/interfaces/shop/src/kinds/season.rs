@@ -21,13 +21,12 @@ pub async fn page(cx: Context) -> Reply {
     let Some(dates) = Dates::load(&cx, &sale).await? else {
         return cx.redirect(format!("/e/{}", sale.event.event_id));
     };
-    let ids = dates.ids();
-    let mut picker = match PickerRequest::load(&cx, ids[0]).await? {
+    let mut picker = match PickerRequest::load(&cx, dates.ids()[0]).await? {
         Ok(picker) => picker,
         Err(path) => return Ok(Response::redirect(&path)),
     };
     // A season is not on sale until all its dates are published.
-    if dates.0.iter().any(|date| date.is_hidden_from(&cx)) {
+    if dates.is_any_hidden_from(&cx) {
         (picker.sale, picker.is_open) = (sale, false);
         return picker.show(html! {}, cx.t("kinds.season_link"), None, html! {}).await;
     }
@@ -35,6 +34,7 @@ pub async fn page(cx: Context) -> Reply {
     let name = picker.name(&sale.offer.season);
     let title = cx.tf("kinds.season_title", &[("name", &name)]);
     let mut notices = html! {};
+    // During a presale, only members and buyers with a code get further.
     if let Some(date) = dates.last_presale() {
         let date = Box::pin(crate::members::on_sale(&cx, date, Bytes::new())).await?;
         notices = crate::members::notices(&cx, &date);
@@ -53,13 +53,13 @@ pub async fn page(cx: Context) -> Reply {
     };
     let has_map = picker.plan.is_some() && picker.is_open && !party.is_empty();
     if has_map && matches!(cx.value("view"), "map" | "list") {
-        return Box::pin(map::page(&picker, &dates, party, &title)).await;
+        return Box::pin(map::page(&picker, &dates, &party, &title)).await;
     }
     if cx.is_post() && problem.is_none() {
         // The form carries the total that the buyer saw for each choice of seats.
         let total_field = format!("shown.{}", cx.value("places"));
         let shown_total = cx.value(&total_field).parse().ok();
-        match hold(&picker, &ids, &party, shown_total).await {
+        match hold(&picker, &dates, &party, shown_total).await {
             Ok(checkout) => return Ok(Response::redirect(&checkout)),
             Err(error) => problem = Some(picker.problem(error, shown_total)?),
         }
@@ -121,7 +121,7 @@ fn party_form(picker: &PickerRequest) -> Markup {
             ul.list {
                 @for (name, field, default) in types(picker) {
                     @let label = picker.type_name(name);
-                    li { span.grow { (label) } (ui::stepper(cx, &field, &label, default, 0, picker.tickets_max)) }
+                    li { span.grow { (label) } (ui::stepper(cx, &field, &label, default, 0..=picker.tickets_max)) }
                 }
             }
             @if picker.sale.offer.categories.iter().any(|category| category.has_accessible) {
@@ -143,18 +143,12 @@ async fn suggest_seats(picker: &PickerRequest, dates: &Dates, party: u32) -> Opt
     } else {
         crate::plan::plan(cx, sale.event.event_id).await.ok()?
     };
-    let reads: Vec<_> = dates
-        .ids()
-        .into_iter()
-        .map(|event_id| {
-            let request = api::GetSeatsRequest { event_id, linearizable: false };
-            cx.cached(request, 1)
-        })
-        .collect();
+    let read = |event_id| cx.cached(api::GetSeatsRequest { event_id, linearizable: false }, TtlSecs(1));
+    let reads = Vec::from_iter(dates.ids().into_iter().map(read));
     let available = dates.available(cx).await.ok()?;
-    let dates = try_join_all(reads).await.ok()?;
+    let seats_by_date = try_join_all(reads).await.ok()?;
     let mut choices = Vec::new();
-    for (category, best) in suggestions::find(&plan.map, &dates, &available, party, cx.has("wheelchair")) {
+    for (category, best) in suggestions::find(&plan.map, &seats_by_date, &available, party, cx.has("wheelchair")) {
         for places in best {
             let is_table = plan.tables.contains(&places.section);
             choices.push(Choice {
@@ -207,7 +201,6 @@ async fn priced_choices(
     Ok(choices)
 }
 
-/// Returns what the party pays for all dates.
 async fn total(
     picker: &PickerRequest,
     ids: &[u64],
@@ -256,7 +249,6 @@ fn seat_form(picker: &PickerRequest, party: u32, choices: &[Choice], problem: Op
     cx.form(picker.url("season", &[]), body)
 }
 
-/// Reads the value of the posted choice.
 fn posted_line(picker: &PickerRequest, quantity: u32) -> Option<Line> {
     let (section, number) = picker.cx.value("places").split_once('.')?;
     let number: u32 = number.parse().ok()?;
@@ -279,19 +271,17 @@ fn posted_line(picker: &PickerRequest, quantity: u32) -> Option<Line> {
 
 async fn hold(
     picker: &PickerRequest,
-    ids: &[u64],
+    dates: &Dates,
     party: &[api::TicketCount],
     shown_total: Option<i64>,
 ) -> Result<String, Error> {
-    let line = posted_line(picker, party_size(party));
-    if line.is_none() {
-        return Err(Error::Invalid(picker.cx.t("kinds.none_chosen").into()));
-    }
-    let selection = Selection {
-        lines: vec![api::HoldLine { line, tickets: party.to_vec() }],
-        other_event_ids: ids[1..].to_vec(),
-        basket: String::new(),
-        ..picker.selection(shown_total)
-    };
-    place(&picker.cx, selection).await
+    let line = posted_line(picker, party_size(party)).ok_or_else(|| picker.cx.invalid("kinds.none_chosen"))?;
+    let line = api::HoldLine { line: Some(line), tickets: party.to_vec() };
+    place(&picker.cx, season_selection(picker, dates, line, shown_total)).await
+}
+
+/// A season ticket is never added to an existing basket.
+fn season_selection(picker: &PickerRequest, dates: &Dates, line: api::HoldLine, total_max: Option<i64>) -> Selection {
+    let other_event_ids = dates.ids()[1..].to_vec();
+    Selection { lines: vec![line], other_event_ids, basket: String::new(), ..picker.selection(total_max) }
 }

@@ -5,24 +5,23 @@ use std::collections::BTreeMap;
 use jiff::civil::Date;
 use onsale_locale::DateStyle;
 
-use super::products::LOW_STOCK_THRESHOLD;
 use super::visit::PickerRequest;
 use crate::format::zoned;
+use crate::offer::FEW_TICKETS;
 use crate::prelude::*;
 
 /// The tickets left, by day at the venue and by start.
 type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 
 /// Returns the calendar, and the start of the slot that the buyer has chosen.
-pub(crate) fn calendar(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
-    let (cx, now_ms) = (&visit.cx, confirmed_ms());
+pub(crate) fn calendar(picker: &PickerRequest, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
+    let (cx, now_ms) = (&picker.cx, confirmed_ms());
     let mut days = Days::new();
     for slot in inventory.sections.iter().filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms) {
-        let date = zoned(slot.starts_ms as i64, visit.zone()).date();
+        let date = zoned(slot.starts_ms as i64, picker.zone()).date();
         let day = days.entry(date).or_default();
         *day.entry(slot.starts_ms).or_default() += slot.tickets;
     }
-    // Show the requested day, or else the first with tickets left, or else the first of all.
     let requested = cx.value("day").parse::<Date>().ok();
     let requested = requested.and_then(|day| days.get_key_value(&day));
     let first_available = days.iter().find(|(_, slots)| has_tickets(slots));
@@ -36,18 +35,18 @@ pub(crate) fn calendar(visit: &PickerRequest, inventory: &api::GetInventoryRespo
     let first_ms = slots.keys().next().copied().unwrap_or_default();
     let markup = html! {
         section.card {
-            (month(visit, &days, *day))
-            h3 id="times" { (cx.tf("kinds.times_on", &[("day", &cx.date(first_ms, visit.zone()))])) }
+            (month(picker, &days, *day))
+            h3 id="times" { (cx.tf("kinds.times_on", &[("day", &cx.date(first_ms, picker.zone()))])) }
             div.chips.times {
                 @for (start_ms, left) in slots {
-                    @let url = visit.url("places", &[("day", &day.to_string()), ("slot", &start_ms.to_string())]);
+                    @let url = picker.url("places", &[("day", &day.to_string()), ("slot", &start_ms.to_string())]);
                     a.chip href={ (url) "#times" } aria-current=[(chosen == Some(*start_ms)).then_some("true")] {
                         @if *left == 0 {
-                            s { (cx.time(*start_ms, visit.zone())) }
+                            s { (cx.time(*start_ms, picker.zone())) }
                             span.sr-only { (cx.t("kinds.unavailable")) }
                         } @else {
-                            (cx.time(*start_ms, visit.zone()))
-                            @if *left <= LOW_STOCK_THRESHOLD { small { (cx.tf("kinds.left", &[("n", left)])) } }
+                            (cx.time(*start_ms, picker.zone()))
+                            @if *left <= FEW_TICKETS { small { (cx.tf("kinds.left", &[("n", left)])) } }
                         }
                     }
                 }
@@ -61,11 +60,11 @@ fn has_tickets(slots: &BTreeMap<u64, u32>) -> bool {
     slots.values().any(|left| *left > 0)
 }
 
-fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
-    let cx = &visit.cx;
+fn month(picker: &PickerRequest, days: &Days, chosen: Date) -> Markup {
+    let cx = &picker.cx;
     let (first, last) = (chosen.first_of_month(), chosen.last_of_month());
-    let url = |day: &Date| visit.url("places", &[("day", &day.to_string())]);
-    // That year began on a Monday.
+    let url = |day: &Date| picker.url("places", &[("day", &day.to_string())]);
+    // Any Monday to Sunday gives the names of the weekdays.
     let week = (1..=7).map(|day| jiff::civil::date(2024, 1, day));
     let unavailable = cx.t("kinds.unavailable");
     let dates = std::iter::successors(Some(first), |day| day.tomorrow().ok()).take_while(|day| *day <= last);
@@ -84,7 +83,7 @@ fn month(visit: &PickerRequest, days: &Days, chosen: Date) -> Markup {
             @for _ in 0..first.weekday().to_monday_zero_offset() { span {} }
             @for day in dates {
                 @if let Some(slots) = days.get(&day) {
-                    @let date = cx.date(slots.keys().next().copied().unwrap_or_default(), visit.zone());
+                    @let date = cx.date(slots.keys().next().copied().unwrap_or_default(), picker.zone());
                     @let label = if has_tickets(slots) { date } else { format!("{date}, {unavailable}") };
                     a.full[!has_tickets(slots)] href={ (url(&day)) "#times" } aria-label=(label)
                         aria-current=[(day == chosen).then_some("date")] { (day.day()) }

@@ -17,18 +17,18 @@ pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Tri
         .map(|(from, to)| api::Trip { from_stop: line.stops[from].clone(), to_stop: line.stops[to].clone() })
 }
 
-fn stop_time(request: &PickerRequest, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
-    crate::timetable::time(&request.cx, &request.sale.event, line, stop)
+fn stop_time(picker: &PickerRequest, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
+    crate::timetable::time(&picker.cx, &picker.sale.event, line, stop)
 }
 
-pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
-    let cx = &request.cx;
+pub(crate) fn chooser(picker: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+    let cx = &picker.cx;
     let option = |(at, stop): (usize, &String)| {
-        let name = request.name(stop);
-        (stop.clone(), stop_time(request, line, at).map_or(name.clone(), |time| format!("{name} · {time}")))
+        let name = picker.name(stop);
+        (stop.clone(), stop_time(picker, line, at).map_or(name.clone(), |time| format!("{name} · {time}")))
     };
     let options: Vec<(String, String)> = line.stops.iter().enumerate().map(option).collect();
-    let (Some((first, destinations)), Some((last, origins))) = (options.split_first(), options.split_last()) else {
+    let ([(first, _), destinations @ ..], [origins @ .., (last, _)]) = (&options[..], &options[..]) else {
         return html! {};
     };
     let ends = chosen_stops(cx, line);
@@ -36,22 +36,22 @@ pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse)
     html! {
         // All tickets of a basket make the same trip, so the stops can be chosen only before there is a basket.
         @if cx.value("basket").is_empty() {
-            form.card action=(request.url("places", &[])) data-auto-submit {
-                (request.hidden_fields(&STICKY_PARAMS))
+            form.card action=(picker.url("places", &[])) data-auto-submit {
+                (picker.hidden_fields(&STICKY_PARAMS))
                 div.columns {
-                    (ui::select(cx, "from", cx.t("kinds.from"), origins, &first.0))
-                    (ui::select(cx, "to", cx.t("kinds.to"), destinations, &last.0))
+                    (ui::select(cx, "from", cx.t("kinds.from"), origins, first))
+                    (ui::select(cx, "to", cx.t("kinds.to"), destinations, last))
                 }
                 button.button.no-js-only { (cx.t("kinds.show_fares")) }
             }
         }
         @if let Some((from, to)) = ends {
-            @if crate::timetable::stop_ms(&request.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
+            @if crate::timetable::stop_ms(&picker.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
             p.row {
                 (ui::icon("train"))
-                b { (request.name(&line.stops[from])) " → " (request.name(&line.stops[to])) }
+                b { (picker.name(&line.stops[from])) " → " (picker.name(&line.stops[to])) }
                 @if let Some(minutes) = minutes {
                     @let (hours, minutes) = (minutes / 60, minutes % 60);
                     span.muted { (cx.tf("kinds.duration", &[("hours", &hours), ("minutes", &minutes)])) }
@@ -63,17 +63,17 @@ pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse)
     }
 }
 
-pub(crate) fn timetable(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
-    let ends = chosen_stops(&request.cx, line);
+pub(crate) fn timetable(picker: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+    let ends = chosen_stops(&picker.cx, line);
     html! {
         @if !line.stops.is_empty() {
             section.card {
-                h2 { (request.cx.t("kinds.timetable")) }
+                h2 { (picker.cx.t("kinds.timetable")) }
                 ol.stops {
                     @for (at, stop) in line.stops.iter().enumerate() {
                         li.aboard[ends.is_some_and(|(from, to)| (from..=to).contains(&at))] {
-                            span.grow { (request.name(stop)) }
-                            span { (stop_time(request, line, at).unwrap_or_default()) }
+                            span.grow { (picker.name(stop)) }
+                            span { (stop_time(picker, line, at).unwrap_or_default()) }
                         }
                     }
                 }

@@ -10,7 +10,6 @@ use crate::queue::{Gate, gate};
 /// visitor's queue token (`place`) and a promo code.
 pub(crate) const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
 
-/// One request for an event's picker.
 pub struct PickerRequest {
     pub cx: Context,
     pub sale: Arc<Sale>,
@@ -22,7 +21,6 @@ pub struct PickerRequest {
     pub is_referred: bool,
 }
 
-/// Why the buyer's choice was refused.
 pub struct Problem {
     message: String,
     /// A higher total, which the buyer accepts by continuing.
@@ -79,16 +77,14 @@ impl PickerRequest {
         self.sale.money(&self.cx, amount)
     }
 
-    /// Returns the path of one of the event's pages.
     pub fn url(&self, page: &str, parameters: &[(&str, &str)]) -> String {
         let mut pairs = Vec::from(STICKY_PARAMS.map(|name| (name, self.cx.value(name))));
         pairs.retain(|(_, value)| !value.is_empty());
         pairs.extend(parameters);
-        let query = serde_urlencoded::to_string(pairs).unwrap_or_default();
+        let query = encode_query(pairs);
         self.cx.url(format!("/e/{}/{page}?{query}", self.event_id()).trim_end_matches('?'))
     }
 
-    /// Repeats parameters of the request in a form.
     pub fn hidden_fields(&self, names: &[&str]) -> Markup {
         html! {
             @for name in names.iter().filter(|name| self.cx.has(name)) {
@@ -165,14 +161,13 @@ impl PickerRequest {
 
     pub async fn show(&self, header: Markup, title: &str, problem: Option<Problem>, body: Markup) -> Reply {
         let cx = &self.cx;
-        let status = if problem.is_some() { 422 } else { 200 };
         let body = html! {
             (header)
             h1 { (title) }
-            @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem.message)) }
+            @if let Some(problem) = &problem { (ui::notice(Tone::Danger, &problem.message)) }
             @if self.is_open || cx.is_post() { (body) } @else {
                 (ui::empty_state("ticket", cx.t("seats.not_on_sale"), html! {
-                    a.button href=(cx.url(format!("/e/{}", self.event_id()))) { (cx.t("seats.back_to_event")) }
+                    a.button href=(cx.event_url(self.event_id())) { (cx.t("seats.back_to_event")) }
                 }))
             }
         };
@@ -180,8 +175,8 @@ impl PickerRequest {
             .event(self.event_id())
             .style("kinds.css")
             .narrow()
-            .step(1)
-            .status(status)
+            .step(Progress::Tickets)
+            .rejected_if(problem.is_some())
             .show(body)
             .await
     }
@@ -196,7 +191,7 @@ pub async fn inventory(
         return Ok(Arc::default());
     }
     let request = api::GetInventoryRequest { event_id: sale.event.event_id, trip, slot_day: Some(sale.day.clone()) };
-    Ok(cx.cached(request, 1).await?)
+    Ok(cx.cached(request, TtlSecs(1)).await?)
 }
 
 /// Reads a number of tickets. An empty field counts as none.
@@ -204,5 +199,5 @@ pub fn count(cx: &Context, field: &str) -> Result<u32, Error> {
     if cx.value(field).is_empty() {
         return Ok(0);
     }
-    cx.number(field).filter(|count| *count <= 1_000).ok_or_else(|| Error::Invalid(cx.t("kinds.bad_number").into()))
+    cx.number(field).filter(|count| *count <= 1_000).ok_or_else(|| cx.invalid("kinds.bad_number"))
 }

@@ -6,7 +6,7 @@ use super::event;
 use crate::members;
 use crate::prelude::*;
 
-/// Returns the buyer's cards with the organisers of their orders, the latest first.
+/// Returns the buyer's cards from each organiser whose undated events they have ordered, the latest first.
 pub async fn load(cx: &Context, email: &str, orders: &[api::ListedOrder]) -> Vec<api::MembershipCard> {
     let (mut by_organiser, mut cards) = (BTreeMap::new(), Vec::new());
     for order in orders {

@@ -11,7 +11,6 @@ use crate::sign_in;
 /// The cookie with the link of an awaited order whose address was corrected.
 const AWAITED: &str = "awaited";
 
-/// Why a form was not saved.
 #[derive(Default)]
 struct Problem {
     /// The contact's field, or empty for the whole form.
@@ -59,17 +58,16 @@ fn can_redirect_paper(order: &Order) -> bool {
 /// that this browser has opened counts too.
 pub(crate) async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error> {
     let is_later = |it: &OrderLink| !link.is_replacement() && it.is_replacement() && it.order_id == link.order_id;
-    let later = cx.cookie(AWAITED).and_then(|it| cx.unseal(AWAITED, it).ok()).filter(is_later);
+    let later = cx.sealed_cookie(AWAITED).filter(is_later);
     let link = later.map_or(link, |it| it.related(link.event_id, &link.order_id));
     let (order, _) = Order::open_contact(cx, link).await?;
     recent::add(cx, order.link);
     if order.link.is_replacement() {
-        cx.set_cookie(AWAITED, &cx.seal(AWAITED, &order.link, u64::MAX), None);
+        cx.set_sealed_cookie(AWAITED, &order.link);
     }
     Ok(order)
 }
 
-/// Shows the address that an awaited order's tickets will go to.
 pub(crate) fn awaited_card(cx: &Context, order: &Order) -> Markup {
     html! {
         @if !order.contact.mail.is_empty() {
@@ -83,11 +81,10 @@ pub(crate) fn awaited_card(cx: &Context, order: &Order) -> Markup {
     }
 }
 
-/// Opens an order that is paid, or whose payment is awaited.
 async fn open_editable(cx: &Context) -> Result<Order, Error> {
     Ok(match Order::open(cx).await {
         Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
-            let awaited = open_awaited(cx, OrderLink::read(cx, cx.param("token"))?).await?;
+            let awaited = open_awaited(cx, OrderLink::from_path(cx)?).await?;
             Some(awaited).filter(|it| !it.contact.mail.is_empty()).ok_or(Error::Refused(refusal))?
         }
         order => order?,
@@ -107,7 +104,7 @@ pub(crate) async fn address_page(cx: Context) -> Reply {
         }
     }
     let fields = html! {
-        (Field::new(&cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254)
+        (Field::email(&cx, cx.t("sign_in.email")).required()
             .hint(cx.t("orders.contact.email_hint")).value(&order.contact.mail).error(problem.get("mail")))
         @if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) {
             (ui::notice(Tone::Warning, cx.t("gift_card.new_code")))
@@ -138,10 +135,8 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
         contact.mail = email;
     }
     sign_in::limit_emails(cx, &contact.mail)?;
-    let request =
-        api::CorrectContactRequest { event_id: link.event_id, order_id: link.id(), contact: Some(contact.clone()) };
-    let has_new_codes = match cx.call(request).await {
-        Ok(_) => link != order.link,
+    let has_new_codes = match correct(cx, link, contact.clone()).await {
+        Ok(()) => link != order.link,
         // An order whose contact was erased has nothing to correct.
         Err(refusal) if order.details.contact.is_none() && refusal.is("UNKNOWN_ORDER") => {
             save(cx, order, contact).await?;
@@ -149,7 +144,7 @@ async fn change_address(cx: &Context, order: &Order) -> Result<OrderLink, Error>
         }
         // The new address has reached a limit. Signing in would not help, and the buyer may not own it.
         Err(refusal) if refusal.is(sign_in::NEEDED) => {
-            return Err(Error::Invalid(cx.t("orders.contact.refused").into()));
+            return Err(cx.invalid("orders.contact.refused"));
         }
         Err(refusal) => return Err(refusal.into()),
     };
@@ -175,14 +170,10 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
             Vec::from_iter(all.iter().filter(|it| !it.is_given && it.offered_at.is_none()).map(ticket_position));
         for place in places {
             let idempotency_key = cx.idempotency_key(&format!("reissue {place}"));
-            cx.call(api::ReissueTicketRequest {
-                event_id,
-                idempotency_key,
-                order_id: link.id(),
-                place,
-                ..Default::default()
-            })
-            .await?;
+            let order_id = link.id();
+            let request =
+                api::ReissueTicketRequest { event_id, idempotency_key, order_id, place, ..Default::default() };
+            cx.call(request).await?;
         }
     }
     Ok(())
@@ -230,16 +221,17 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
     if order.details.order.is_some() {
         save(cx, order, contact).await?;
     } else {
-        cx.call(api::CorrectContactRequest {
-            event_id: order.link.event_id,
-            order_id: order.link.id(),
-            contact: Some(contact),
-        })
-        .await?;
+        correct(cx, order.link, contact).await?;
     }
-    let documents = invoice::documents(cx, order.link, true).await?;
+    let request = api::GetInvoicesRequest { replaces_receipt: true, ..invoice::request(order.link) };
+    let documents = cx.call(request).await?.invoices;
     let index = documents.iter().rposition(|it| !it.is_credit_note);
     Ok(index.ok_or_else(|| invalid("invoice_to"))? + 1)
+}
+
+async fn correct(cx: &Context, link: OrderLink, contact: api::Contact) -> Result<(), Refusal> {
+    let request = api::CorrectContactRequest { event_id: link.event_id, order_id: link.id(), contact: Some(contact) };
+    cx.call(request).await.map(drop)
 }
 
 /// Each change sends the order's confirmation again.
@@ -249,7 +241,6 @@ async fn save(cx: &Context, order: &Order, contact: api::Contact) -> Result<(), 
         idempotency_key: cx.idempotency_key(&order.details.contact_entry),
         order_id: order.link.id(),
         contact: Some(contact),
-        referral: String::new(),
         ..Default::default()
     };
     cx.call(request).await?;
@@ -265,14 +256,9 @@ async fn show(cx: &Context, order: &Order, title: &str, problem: &Problem, field
     let body = html! {
         (back_to_order(cx, order))
         h1 { (title) }
-        @if let Some(message) = problem.get("") { (ui::notice(Tone::Danger, message)) }
+        (ui::error_notice(problem.get("")))
         div.card { (form) }
     };
-    Page::new(cx, title)
-        .event(order.link.event_id)
-        .narrow()
-        .style("orders.css")
-        .status(if cx.is_post() { 422 } else { 200 })
-        .show(body)
-        .await
+    let page = Page::new(cx, title).event(order.link.event_id).narrow().style("orders.css");
+    page.rejected_if(cx.is_post()).show(body).await
 }

@@ -15,10 +15,9 @@ pub fn link(cx: &Context, order: &Order) -> Markup {
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let link = OrderLink::read(&cx, cx.param("token"))?;
+    let link = OrderLink::from_path(&cx)?;
     let (order, is_disowned) = Order::open_contact(&cx, link).await?;
-    let mail = sign_in::normalize_email(&order.contact.mail)
-        .ok_or_else(|| Error::Invalid(cx.t("orders.disown.unavailable").into()))?;
+    let mail = sign_in::normalize_email(&order.contact.mail).ok_or_else(|| cx.invalid("orders.disown.unavailable"))?;
     if sign_in::email(&cx).as_ref() != Some(&mail) {
         return Ok(Response::redirect(&sign_in::buyer_url(&cx, cx.path(), link.event_id)));
     }

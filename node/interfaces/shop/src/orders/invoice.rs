@@ -1,12 +1,10 @@
 //! An invoice, a receipt or a credit note as the engine issued it: its page, its PDF, and the links to them.
 
-use std::time::Duration;
-
 use super::back_to_order;
 use crate::order_link::{Order, OrderLink};
 use crate::prelude::*;
 
-/// The tickets of an order do not wait longer for its invoices.
+/// The longest that an order's page waits for its invoices.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn title(cx: &Context, document: &api::Invoice) -> &'static str {
@@ -22,18 +20,20 @@ pub(crate) fn request_title(cx: &Context, order: &Order) -> &'static str {
     if order.contact.invoice_to.is_empty() { cx.t("orders.invoice.request") } else { cx.t("orders.invoice.correct") }
 }
 
-/// Returns an order's documents, oldest first.
-pub async fn documents(cx: &Context, link: OrderLink, replaces_receipt: bool) -> Result<Vec<api::Invoice>, Error> {
-    let request = api::GetInvoicesRequest { event_id: link.event_id, order_id: link.id(), pdf_of: 0, replaces_receipt };
-    Ok(cx.call(request).await?.invoices)
+pub fn request(link: OrderLink) -> api::GetInvoicesRequest {
+    api::GetInvoicesRequest { event_id: link.event_id, order_id: link.id(), ..Default::default() }
 }
 
-/// Links to the documents of an order in these events.
+/// Returns an order's documents, oldest first.
+async fn documents(cx: &Context, link: OrderLink) -> Result<Vec<api::Invoice>, Error> {
+    Ok(cx.call(request(link)).await?.invoices)
+}
+
 pub async fn links(cx: &Context, link: OrderLink, event_ids: Vec<u64>) -> Markup {
     let mut found = Vec::new();
     for event_id in event_ids {
-        let link = if event_id == link.event_id { link } else { link.related(event_id, &link.order_id) };
-        if let Ok(Ok(documents)) = tokio::time::timeout(LINKS_TIMEOUT, documents(cx, link, false)).await {
+        let link = link.related(event_id, &link.order_id);
+        if let Ok(Ok(documents)) = tokio::time::timeout(LINKS_TIMEOUT, documents(cx, link)).await {
             found.push((cx.url(link.path(cx)), documents));
         }
     }
@@ -61,16 +61,16 @@ pub(crate) async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64
     html! {
         section.card.no-print id="invoices" {
             h2 { (cx.t("orders.invoice.title")) }
-            div class="stack tight" { (links) a href={ (cx.url(order.link.path(cx))) "/invoice" } { (request_title(cx, order)) } }
+            div.stack.tight { (links) a href={ (cx.url(order.link.path(cx))) "/invoice" } { (request_title(cx, order)) } }
         }
     }
 }
 
-/// Opens the order of the request's token, whether or not it is paid.
 async fn open(cx: &Context) -> Result<Order, Error> {
     match Order::open(cx).await {
         Err(Error::Refused(refusal)) if refusal.is("UNKNOWN_ORDER") => {
-            Ok(Order::open_contact(cx, OrderLink::read(cx, cx.param("token"))?).await?.0)
+            let (order, _) = Order::open_contact(cx, OrderLink::from_path(cx)?).await?;
+            Ok(order)
         }
         order => order,
     }
@@ -79,9 +79,7 @@ async fn open(cx: &Context) -> Result<Order, Error> {
 pub async fn pdf(cx: Context) -> Reply {
     let (position, link) = (cx.id("number")?, open(&cx).await?.link);
     let pdf_of = position.try_into().unwrap_or(0);
-    let response = cx
-        .call(api::GetInvoicesRequest { event_id: link.event_id, order_id: link.id(), pdf_of, replaces_receipt: false })
-        .await?;
+    let response = cx.call(api::GetInvoicesRequest { pdf_of, ..request(link) }).await?;
     let document = response.invoices.get((position as usize).wrapping_sub(1));
     let name = format!("{}.pdf", document.filter(|_| !response.pdf.is_empty()).ok_or(Error::NotFound)?.number);
     Ok(Response::new("application/pdf", response.pdf).download(&name))
@@ -90,7 +88,7 @@ pub async fn pdf(cx: Context) -> Reply {
 pub async fn page(cx: Context) -> Reply {
     let index = (cx.id("number")? as usize).wrapping_sub(1);
     let order = open(&cx).await?;
-    let documents = documents(&cx, order.link, false).await?;
+    let documents = documents(&cx, order.link).await?;
     let document = documents.get(index).ok_or(Error::NotFound)?;
     let heading = document.heading.as_ref().ok_or(Error::NotFound)?;
     let date = |at_ms: u64| {

@@ -15,7 +15,6 @@ const ASSUMED_LENGTH_MS: i64 = 12 * 3_600_000;
 /// The most orders in a list whose tickets are read for a time slot or departure.
 const TIMED_ORDERS_MAX: usize = 50;
 
-/// A line of the list.
 struct Entry {
     event: Arc<api::Event>,
     /// The end of the whole event, or 0. `event` may have the times of the tickets.
@@ -137,15 +136,15 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.check_rate_limit(&LISTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     let person = Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())), is_verified: true });
     let mut found = cx.call(api::ListOrdersRequest { person }).await?;
-    let (all, mut memberships) = (cards::load(cx, email, &found.orders).await, Vec::new());
-    for card in &all {
+    let (cards, mut memberships) = (cards::load(cx, email, &found.orders).await, Vec::new());
+    for card in &cards {
         let listed = found.orders.iter().find(|it| cards::is_in(card, it));
         if let Some(listed) = listed {
             let entry = Entry::load(cx, listed.clone(), false).await;
             memberships.push(cards::render(cx, card, &entry.event, &entry.path));
         }
     }
-    found.orders.retain(|it| !all.iter().any(|card| cards::is_in(card, it)));
+    found.orders.retain(|it| !cards.iter().any(|card| cards::is_in(card, it)));
     let orders = found.orders.into_iter().enumerate();
     let entries = join_all(orders.map(|(index, listed)| Entry::load(cx, listed, index < TIMED_ORDERS_MAX))).await;
     let (mut upcoming, earlier): (Vec<_>, Vec<_>) = entries.into_iter().partition(Entry::is_upcoming);

@@ -17,7 +17,7 @@ struct View<'a> {
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let link = OrderLink::read(&cx, cx.param("token"))?;
+    let link = OrderLink::from_path(&cx)?;
     let event = event(&cx, link.event_id).await;
     let fetched = terms::of_order(&cx, link.event_id, link.id());
     let (order, fetched) = join(Box::pin(Order::open(&cx)), fetched).await;
@@ -91,7 +91,7 @@ pub async fn page(cx: Context) -> Reply {
         }
     };
     let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(link.event_id).style("orders.css");
-    let page = if is_new { page.step(3) } else { page };
+    let page = if is_new { page.step(Progress::Done) } else { page };
     page.show(body).await
 }
 
@@ -140,12 +140,12 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
         (ui::event_header(cx, event))
         h1 { (cx.t(title)) }
         p.lead role="status" { (cx.t(text)) }
-        @if !invoices.0.is_empty() { div class="card stack tight" { (invoices) } }
+        @if !invoices.0.is_empty() { div.card.stack.tight { (invoices) } }
         @if is_over {
             div.row {
                 a.button.primary href=(cx.url("/orders")) { (cx.t("orders.title")) }
                 @if !is_replaced {
-                    a.button href=(cx.url(format!("/e/{}", link.event_id))) { (cx.t("checkout.choose_others")) }
+                    a.button href=(cx.event_url(link.event_id)) { (cx.t("checkout.choose_others")) }
                 }
             }
         }
@@ -178,7 +178,6 @@ async fn successors(cx: &Context, order: &Order) -> Markup {
     }
 }
 
-/// Links to the other orders of the same basket.
 async fn basket_parts(cx: &Context, order: &Order) -> Markup {
     let (link, mut ids) = (order.link, order.details.basket_event_ids.clone());
     ids.retain(|id| *id != link.event_id);
@@ -204,24 +203,22 @@ async fn basket_parts(cx: &Context, order: &Order) -> Markup {
     }
 }
 
-/// Shows what the order's buying group still needs, and its link.
 async fn invitation(cx: &Context, order: &Order, event: &api::Event) -> Markup {
     let (event_id, group) = (order.link.event_id, order.details.group.clone());
     if !order.details.is_waiting_for_group || group.is_empty() || no_tickets_texts(cx, &order.order).is_some() {
         return Markup::default();
     }
-    let query = serde_urlencoded::to_string([("group", &group)]).unwrap_or_default();
+    let query = encode_query([("group", &group)]);
     let group = cx.call(api::GetGroupRequest { event_id, group }).await;
     html! {
         @if let Ok(group) = group {
             h2 { (cx.tn("checkout.group.missing", group.buyers_needed.saturating_sub(group.order_ids.len() as u32))) }
-            p { (cx.tf("checkout.group.deadline", &[("time", &cx.date_time(group.until_ms, &event.time_zone))])) }
+            p { (cx.tf_time("checkout.group.deadline", group.until_ms, &event.time_zone)) }
         }
         p { (cx.t("orders.group_invite")) " " span.code { (cx.absolute_url(format!("/e/{event_id}/tickets?{query}"))) } }
     }
 }
 
-/// Shows the whole price of a season ticket, and links to each date.
 async fn season_dates(cx: &Context, order: &Order) -> Markup {
     let (link, event_id) = (order.link, order.details.season_event_id);
     if event_id == 0 {
@@ -297,7 +294,6 @@ impl View<'_> {
         }
     }
 
-    /// Renders the recipient of a gift, and the form that recalls it.
     fn gift(&self, ticket: &api::Ticket) -> Markup {
         let (cx, place) = (self.cx, ticket_position(ticket));
         let Some(gift) = self.order.actions(place).gift else {
@@ -360,7 +356,7 @@ impl View<'_> {
                     @if self.event.starts_at_ms != 0 && order.tickets.iter().all(|ticket| ticket.trip.is_none() || ticket.departs_ms > 0) {
                         a href={ (self.path) "/event.ics" } { (ui::icon("calendar")) (cx.t("orders.calendar")) }
                     }
-                    a href=(cx.url(format!("/e/{}", self.event.event_id))) { (ui::icon("info")) (cx.t("orders.event")) }
+                    a href=(cx.event_url(self.event.event_id)) { (ui::icon("info")) (cx.t("orders.event")) }
                     @if !details.add_ons_allowed.is_empty() && self.event.phase() == api::EventPhase::Open {
                         a href={ (self.path) "/add-ons" } { (ui::icon("plus")) (cx.t("kinds.buy_add_ons")) }
                     }

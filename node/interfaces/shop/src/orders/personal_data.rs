@@ -18,8 +18,7 @@ pub async fn export(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     let person = rate_limited_person(&cx, &email)?;
-    let request = api::ListOrdersRequest { person: person.clone() };
-    let listed = cx.call(request).await?;
+    let listed = cx.call(api::ListOrdersRequest { person: person.clone() }).await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
         // A `gift_place` of 0 marks the person's own order, as opposed to a ticket that they were given.
@@ -93,10 +92,10 @@ pub async fn erase(cx: Context) -> Reply {
         @if cx.is_post() { (ui::notice(Tone::Danger, cx.t("orders.data.unconfirmed"))) }
         div.card {
             ul.facts {
-                li { (ui::icon("ticket")) span { (cx.t("orders.data.tickets_stay")) } }
-                li { (ui::icon("info")) span { (cx.t("orders.data.invoices_stay")) } }
-                li { (ui::icon("mail")) span { (cx.t("orders.data.no_emails")) } }
-                li { (ui::icon("alert")) span { (cx.t("orders.data.named_tickets")) } }
+                (ui::fact("ticket", cx.t("orders.data.tickets_stay")))
+                (ui::fact("info", cx.t("orders.data.invoices_stay")))
+                (ui::fact("mail", cx.t("orders.data.no_emails")))
+                (ui::fact("alert", cx.t("orders.data.named_tickets")))
             }
             (cx.form(cx.path(), html! {
                 (ui::checkbox(&cx, "confirm", cx.t("orders.data.confirm")))
@@ -107,5 +106,5 @@ pub async fn erase(cx: Context) -> Reply {
             }))
         }
     };
-    Page::new(&cx, title).narrow().status(if cx.is_post() { 422 } else { 200 }).show(body).await
+    Page::new(&cx, title).narrow().rejected_if(cx.is_post()).show(body).await
 }

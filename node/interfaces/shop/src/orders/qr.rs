@@ -44,7 +44,8 @@ fn code_at(rotating: &api::RotatingCode, now_ms: u64) -> Option<String> {
     Some(code.replace("{totp_timestamp_seconds}", &seconds))
 }
 
-/// Appends a line for each dark run of a row, and a move for each light one. `ends` has room for a whole row.
+/// Appends SVG commands for a row: a line (`h`) for each dark run, and a move (`m`) for each light one. `ends` is
+/// scratch space for the runs' ends.
 fn trace(row: &[bool], ends: &mut [usize], path: &mut Vec<u8>) {
     // The modules are random, so a branch on each would be mispredicted half of the time.
     let mut last = 0;

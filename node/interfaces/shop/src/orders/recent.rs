@@ -8,7 +8,7 @@ const ORDERS_MAX: usize = 8;
 
 /// Returns the orders, newest first.
 pub fn all(cx: &Context) -> Vec<OrderLink> {
-    cx.cookie(COOKIE).and_then(|token| cx.unseal(COOKIE, token).ok()).unwrap_or_default()
+    cx.sealed_cookie(COOKIE).unwrap_or_default()
 }
 
 pub fn add(cx: &Context, link: OrderLink) {
@@ -17,10 +17,10 @@ pub fn add(cx: &Context, link: OrderLink) {
         links.retain(|it| it.order_id != link.order_id);
         links.insert(0, link);
         links.truncate(ORDERS_MAX);
-        cx.set_cookie(COOKIE, &cx.seal(COOKIE, &links, u64::MAX), None);
+        cx.set_sealed_cookie(COOKIE, &links);
     }
 }
 
 pub fn clear(cx: &Context) {
-    cx.set_cookie(COOKIE, "", Some(Duration::ZERO));
+    cx.delete_cookie(COOKIE);
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::recent;
+use crate::form::half_width_char;
 use crate::prelude::*;
 use crate::{proof_of_work, revocations, sign_in};
 
@@ -42,7 +43,6 @@ impl Attempt {
         Ok(Some(Response::redirect(&sign_in::destination(cx, &self.next))))
     }
 
-    /// Returns the first serial number of this minute whose email has not been used.
     async fn unused_serial(&self, cx: &Context) -> Result<u8, Error> {
         let id = |serial| email_id(cx, &self.email, self.minute, serial);
         let used = revocations::used_sign_ins(cx, (0..SERIALS).map(id).collect()).await?;
@@ -77,11 +77,14 @@ fn is_own_page(path: &str) -> bool {
 
 pub(crate) fn address_form(cx: &Context, error: Option<&str>) -> Markup {
     let url = if crate::draft_key::has_draft_key(cx, event_id(cx)) { sign_in::buyer_url } else { sign_in::url };
-    cx.form(url(cx, &next(cx), event_id(cx)), html! {
-        (Field::new(cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254).error(error))
-        button.button.primary.wide { (cx.t("sign_in.send")) }
-        p.muted.small { (cx.t("sign_in.no_password")) }
-    })
+    cx.form(
+        url(cx, &next(cx), event_id(cx)),
+        html! {
+            (Field::email(cx, cx.t("sign_in.email")).required().error(error))
+            button.button.primary.wide { (cx.t("sign_in.send")) }
+            p.muted.small { (cx.t("sign_in.no_password")) }
+        },
+    )
 }
 
 pub(crate) async fn address_page(cx: Context) -> Reply {
@@ -99,7 +102,7 @@ async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
             (ui::notice(Tone::Info, cx.tf("sign_in.current", &[("email", &email)])))
         }
         div.card { (address_form(cx, error)) }
-        @if cx.has("limit") { p { a.button.quiet href=(sign_in::destination(cx, &next(cx))) { (ui::icon("left")) (cx.t("core.back")) } } }
+        @if cx.has("limit") { (ui::back_link(&sign_in::destination(cx, &next(cx)), cx.t("core.back"))) }
     };
     let title = cx.t("sign_in.title");
     show(cx, crate::offer::visible_id(cx, event_id(cx)).await, title, error.is_some(), body).await
@@ -111,7 +114,8 @@ pub async fn send(cx: Context) -> Reply {
     };
     let event_id = crate::offer::visible_id(&cx, event_id(&cx)).await;
     let attempt = Attempt { email, next: next(&cx), event_id, minute: now_ms() / MINUTE_MS };
-    let code_page = format!("/sign-in/code/{}", cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
+    let code_page =
+        format!("/sign-in/code/{}", cx.seal_until("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
     if cx.check_rate_limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
         return cx.redirect(format!("{code_page}?limited=1"));
     }
@@ -144,7 +148,7 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
         mail: attempt.email.clone(),
         language: cx.reader_tag(),
         // The token itself never expires. `link_page` checks `minute` instead, so that it can offer a new email.
-        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", &(attempt, serial), u64::MAX))),
+        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", &(attempt, serial)))),
         code,
         valid_minutes: VALID_MINUTES as u32,
     };
@@ -166,7 +170,7 @@ fn code(cx: &Context, email: &str, minute: u64, serial: u8) -> String {
 }
 
 fn read_code(typed: &str) -> String {
-    let letters = typed.chars().map(sign_in::half_width).filter(char::is_ascii_alphanumeric);
+    let letters = typed.chars().map(half_width_char).filter(char::is_ascii_alphanumeric);
     letters.collect::<String>().to_ascii_uppercase().replace('O', "0").replace(['I', 'L'], "1")
 }
 
@@ -180,14 +184,14 @@ async fn sign_in_by_code(cx: &Context, attempt: &Attempt) -> Reply {
     let guesser = [&cx.client_key()[..], email.as_bytes()].concat();
     cx.check_rate_limit(&GUESSES, &guesser, 1)?;
     // Comparing keyed hashes leaks nothing through timing.
-    let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
-    let typed = blind(read_code(cx.value("code")));
+    let hash = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
+    let typed = hash(read_code(cx.value("code")));
     let found = valid_minutes(now_ms())
         .flat_map(|minute| (0..SERIALS).map(move |serial| (minute, serial)))
-        .find(|(minute, serial)| blind(code(cx, email, *minute, *serial)) == typed);
-    let (minute, serial) = found.ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))?;
+        .find(|(minute, serial)| hash(code(cx, email, *minute, *serial)) == typed);
+    let (minute, serial) = found.ok_or_else(|| cx.invalid("sign_in.bad_code"))?;
     let signed_in = attempt.finish(cx, email_id(cx, email, minute, serial)).await?;
-    signed_in.ok_or_else(|| Error::Invalid(cx.t("sign_in.used").into()))
+    signed_in.ok_or_else(|| cx.invalid("sign_in.used"))
 }
 
 pub(crate) async fn code_page(cx: Context) -> Reply {
@@ -263,14 +267,14 @@ pub(crate) async fn link_page(cx: Context) -> Reply {
 
 pub(crate) async fn sign_out(cx: Context) -> Reply {
     recent::clear(&cx);
-    cx.set_cookie(crate::page::BASKET_COOKIE, "", Some(Duration::ZERO));
+    cx.delete_cookie(crate::page::BASKET_COOKIE);
     sign_in::end_session(&cx).await?;
     // This deletes the tickets that the browser has saved for offline use.
     Ok(cx.redirect("/orders?done=signed_out")?.header("clear-site-data", "\"storage\""))
 }
 
 async fn show(cx: &Context, event_id: u64, title: &str, has_failed: bool, body: Markup) -> Reply {
-    let page = Page::new(cx, title).event(event_id).narrow().status(if has_failed { 422 } else { 200 });
+    let page = Page::new(cx, title).event(event_id).narrow().rejected_if(has_failed);
     page.show(html! { h1 { (title) } (body) }).await
 }
 

@@ -32,6 +32,14 @@ impl Lookup {
 async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Option<Lookup>, Error> {
     let (event_id, mut pending) = (link.event_id, vec![Bytes::copy_from_slice(&link.order_id)]);
     let renewed_link = cx.unseal::<GiftLink>("ticket", cx.param("token")).ok();
+    let is_gift_for_visitor = |ticket: &api::TicketActions| {
+        let recipient = ticket.gift.as_ref().and_then(|gift| gift.recipient.as_ref());
+        let url = recipient.map_or(&ticket.recipient_url, |contact| &contact.order_url);
+        // A ticket that staff transferred has no stored link, so its recipient signs in.
+        url.is_empty() && ticket.place == link.place && recipient.is_some_and(|to| sign_in::has_verified(cx, &to.mail))
+            || last_segment(url) == cx.param("token")
+            || renewed_link.is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
+    };
     // An exchange moves tickets to a successor order, so search the link's own order first, and then its successors.
     for step in 0..ORDERS_MAX {
         let Some(order_id) = pending.pop() else { break };
@@ -40,18 +48,7 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
             Err(refusal) if refusal.is("UNKNOWN_ORDER") => continue,
             details => details?,
         };
-        let gift = details.tickets.iter().find(|it| {
-            let recipient = it.gift.as_ref().and_then(|gift| gift.recipient.as_ref());
-            let url = recipient.map_or(&it.recipient_url, |contact| &contact.order_url);
-            // A ticket that staff transferred has no stored link, so its recipient signs in.
-            let is_signed_in = |to: &api::Contact| {
-                sign_in::email(cx).is_some_and(|email| sign_in::normalize_email(&to.mail) == Some(email))
-            };
-            url.is_empty() && it.place == link.place && recipient.is_some_and(is_signed_in)
-                || last_segment(url) == cx.param("token")
-                || renewed_link.is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
-        });
-        let gift_place = gift.map(|ticket| ticket.place);
+        let gift_place = details.tickets.iter().find(|ticket| is_gift_for_visitor(ticket)).map(|ticket| ticket.place);
         // A gift is recognised by its recipient's stored link, also in the orders that exchanges created. Any other
         // link is valid only in its own order, and only until the ticket is reissued.
         if gift_place.is_some() || step == 0 {

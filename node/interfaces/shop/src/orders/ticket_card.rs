@@ -31,7 +31,7 @@ pub fn card(
     });
     let facts = [
         (cx.t("orders.ticket.entry"), entry.unwrap_or_default()),
-        (cx.t("orders.ticket.kind"), type_name(cx, event, ticket)),
+        (cx.t("orders.ticket.kind"), cx.type_name(event, &ticket.ticket_type, &ticket.ticket_type_names)),
         (cx.t("orders.ticket.holder"), ticket.holder.clone()),
         (cx.t("orders.ticket.buyer"), buyer.to_owned()),
         (cx.t("orders.ticket.includes"), included.join(" · ")),
@@ -60,7 +60,6 @@ pub fn card(
     }
 }
 
-/// Renders a ticket that is a gift card worth `value`.
 pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: &str) -> Markup {
     let (code, path) = (&ticket.gift_card_code, format!("/e/{}/gift-card", event.event_id));
     html! {
@@ -88,10 +87,6 @@ pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: 
 pub(crate) fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
     let code = Some(&ticket.season_code).filter(|code| !code.is_empty());
     html! { div.qr { (qr::static_code(code.unwrap_or(&ticket.code), cx.t("orders.ticket.code")).unwrap_or_default()) } }
-}
-
-pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
-    cx.type_name(event, &ticket.ticket_type, &ticket.ticket_type_names)
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.

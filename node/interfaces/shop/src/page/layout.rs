@@ -22,7 +22,6 @@ pub struct Layout {
     pub name: String,
     pub offered: Vec<Language>,
     pub colors: Option<String>,
-    /// The links to the common stylesheet, icon and script.
     pub assets: Markup,
     /// The pieces between the occurrences of `TARGET`.
     header: Vec<String>,

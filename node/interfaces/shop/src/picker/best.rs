@@ -2,12 +2,11 @@
 
 use super::choice::Area;
 use super::{Form, standing_areas};
+use crate::offer::FEW_TICKETS;
 use crate::plan::Plan;
 use crate::prelude::*;
 
-/// The number of remaining tickets is shown when it is at most this.
-const FEW: u32 = 10;
-
+/// One radio button.
 struct Entry<'a> {
     area: Area,
     category: u32,
@@ -23,7 +22,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
     let max = form.tickets_max();
     // Without a known party size, suggest a pair, or one more ticket for an existing basket.
     let default_party = if cx.has("basket") { 1 } else { 2 };
-    let party = form.picker.party.map_or(default_party, |(size, _)| size);
+    let party = form.picker.default_quantity.unwrap_or(default_party);
     let suggested = party.min(form.sale.offer.tickets).clamp(1, max);
     let quantity = form.picker.quantity.unwrap_or(suggested);
     let is_wheelchair = |area| matches!(area, Area::Wheelchair(_));
@@ -41,7 +40,7 @@ pub fn render(form: &Form<'_>, plan: Option<&Plan>) -> Markup {
         } @else {
             div.card { div.row.between {
                 b { (cx.t("seats.quantity")) }
-                (ui::stepper(cx, "quantity", cx.t("seats.quantity"), quantity, 1, max))
+                (ui::stepper(cx, "quantity", cx.t("seats.quantity"), quantity, 1..=max))
             } }
         }
         fieldset.choices {
@@ -104,7 +103,7 @@ fn entries<'a>(form: &'a Form<'a>, plan: Option<&'a Plan>) -> Vec<Entry<'a>> {
         let needs_code = category.prices.is_empty() && !offer.currency.is_empty();
         let hint = match tickets {
             _ if needs_code => cx.t("seats.needs_code").to_owned(),
-            ..=FEW => cx.tf("seats.few", &[("n", &tickets)]),
+            ..=FEW_TICKETS => cx.tf("seats.few", &[("n", &tickets)]),
             _ => String::new(),
         };
         let name = form.name(&category.name);

@@ -4,7 +4,6 @@ use api::hold_line::Line;
 
 use crate::prelude::*;
 
-/// The most tickets that the picker offers at once.
 pub const TICKETS_MAX: u32 = 40;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,11 +137,10 @@ impl Choice {
         fields.extend_from_slice(&self.params);
         fields.extend(self.seats.iter().map(|seat| ("seat", seat_value(*seat))));
         let separator = if url.contains('?') { '&' } else { '?' };
-        format!("{url}{separator}{}", serde_urlencoded::to_string(fields).unwrap_or_default())
+        format!("{url}{separator}{}", encode_query(fields))
     }
 }
 
-/// Returns a seat as the value of a form field.
 pub(crate) fn seat_value(seat: api::SeatRef) -> String {
     format!("{}.{}", seat.section, seat.seat)
 }

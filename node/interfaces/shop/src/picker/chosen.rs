@@ -58,6 +58,6 @@ fn nearest(seats: &Seats, to: api::SeatRef, except: &[api::SeatRef]) -> Option<a
     all.filter(|(_, seat)| kind(seat) == kind(lost))
         .map(|(seat, details)| (api::SeatRef { seat, ..to }, distance(details)))
         .filter(|(seat, _)| seats.available.contains(*seat) && !except.contains(seat))
-        .min_by(|a, b| a.1.total_cmp(&b.1))
+        .min_by(|(_, a), (_, b)| a.total_cmp(b))
         .map(|(seat, _)| seat)
 }

@@ -32,7 +32,6 @@ pub fn render(form: &Form<'_>, seats: &Seats) -> (Markup, Vec<api::SeatRef>) {
         parts.iter().position(|part| part.seats().any(|(seat, _)| seat == *chosen))
     };
     let requested = cx.number("part").map(|at| at as usize).filter(|at| *at < parts.len());
-    // Show the requested part, else the one with the first chosen seat, else the first with a free seat.
     let current =
         requested.or_else(with_choice).or_else(|| parts.iter().position(|part| part.available > 0)).unwrap_or(0);
     let Some(part) = parts.get(current) else {
@@ -105,7 +104,7 @@ fn parts<'a>(form: &Form<'_>, seats: &'a Seats) -> Vec<Part<'a>> {
     for (section, details) in (0..).zip(&seats.plan.map.sections) {
         let mut all: Vec<_> = seats.plan.rows(section).collect();
         all.retain(|(_, row)| row.seats.iter().any(|seat| !seat.retired));
-        for rows in all.chunk_by(|a, b| a.0 / PART_SEATS == b.0 / PART_SEATS) {
+        for rows in all.chunk_by(|(a, _), (b, _)| a / PART_SEATS == b / PART_SEATS) {
             let mut labels = vec![form.name(&details.name).to_owned()];
             if let (Some((_, first)), Some((_, last))) = (rows.first(), rows.last())
                 && rows.len() < all.len()

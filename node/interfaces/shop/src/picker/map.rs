@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use super::choice::View;
 use super::{Form, Seats, standing_areas};
 use crate::prelude::*;
-use crate::{assets, offer};
+use crate::assets;
 
 /// The keys below `seats` that the scripts use.
 const TEXTS: [&str; 12] = [
@@ -111,7 +111,7 @@ fn photos(form: &Form<'_>, map: &api::SeatMap) -> Value {
     let photo = |medium: &api::EventMedium| {
         let caption = medium.caption.trim().to_lowercase();
         let section = map.sections.iter().position(|section| section.name.to_lowercase() == caption)?;
-        let path = offer::picture_path(form.picker.event_id, &medium.upload_id);
+        let path = ui::picture_path(form.picker.event_id, &medium.upload_id);
         Some(json!([section, path]))
     };
     media.filter(|medium| !medium.upload_id.is_empty()).filter_map(photo).collect()

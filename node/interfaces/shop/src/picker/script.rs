@@ -37,11 +37,11 @@ struct Texts {
 
 pub fn data(form: &Form<'_>) -> Markup {
     let (cx, offer, max) = (form.cx, &form.sale.offer, form.tickets_max());
-    let categories = (0..).zip(&offer.categories).map(|(index, it)| Category {
+    let categories = (0..).zip(&offer.categories).map(|(index, category)| Category {
         closed: !form.sells(index),
         color: form.color(index),
-        name: form.name(&it.name),
-        price: form.all_in(index).map(|price| Price {
+        name: form.name(&category.name),
+        price: form.first_price(index).map(|price| Price {
             sections: Vec::from_iter(price.sections.iter().map(|it| (it.section, it.total))),
             total: price.total,
         }),

@@ -36,17 +36,12 @@ impl Availability {
             None => Availability::new(&*snapshot(shop, event_id).await?),
         };
         for closed in &offer.closed_sections {
-            if let Some(bits) = seats.0.get_mut(*closed as usize) {
-                bits.fill(0);
-            }
+            seats.clear_section(*closed);
         }
         if offer.has_inventory {
-            let max_age_s = 2;
-            let inventory = shop.inventory(event_id, max_age_s).await?;
+            let inventory = shop.inventory(event_id, TtlSecs(2)).await?;
             for closed in inventory.sections.iter().filter(|it| !it.is_on_sale) {
-                if let Some(bits) = seats.0.get_mut(closed.section as usize) {
-                    bits.fill(0);
-                }
+                seats.clear_section(closed.section);
             }
         }
         Ok(seats)
@@ -86,6 +81,12 @@ impl Availability {
         }
     }
 
+    fn clear_section(&mut self, section: u32) {
+        if let Some(bits) = self.0.get_mut(section as usize) {
+            bits.fill(0);
+        }
+    }
+
     /// Keeps only the seats that `other` has too.
     pub(crate) fn intersect(&mut self, other: &Availability) {
         for (at, bits) in self.0.iter_mut().enumerate() {
@@ -109,7 +110,7 @@ impl Availability {
 
 async fn snapshot(shop: &Shop, event_id: u64) -> Result<Arc<api::GetSeatsResponse>, Refusal> {
     let request = api::GetSeatsRequest { event_id, linearizable: false };
-    shop.cached(request, 1).await
+    shop.cached(request, TtlSecs(1)).await
 }
 
 /// Returns the state of the event's watch, and starts one if there is none.

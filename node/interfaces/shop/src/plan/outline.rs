@@ -13,6 +13,7 @@ pub(crate) const CELL: i32 = 6;
 /// Visible on both a light and a dark page.
 pub(crate) const GREY: &str = "#8b8a9b";
 const CORNERS_MAX: usize = 1_000;
+const DOTS_MAX: usize = 5_000;
 
 /// Maps a part of a plan onto a picture.
 #[derive(Clone, Copy, Debug)]
@@ -73,7 +74,6 @@ impl Frame {
         path
     }
 
-    /// Returns a closed path with at most `corners_max` of the corners.
     pub(crate) fn polygon(&self, corners: &[[f64; 2]], corners_max: usize) -> String {
         let kept = corners.iter().step_by(corners.len().div_ceil(corners_max).max(1));
         let points = kept.map(|it| self.at(*it)).map(|[x, y]| format!("{x} {y}"));
@@ -99,12 +99,13 @@ fn areas(map: &api::SeatMap) -> Vec<Vec<[f64; 2]>> {
 
 pub fn file(map: &api::SeatMap, frame: Frame) -> String {
     let points = Vec::from_iter(map.sections.iter().flat_map(seats).map(|it| [it.x, it.y]));
-    let (path, width, cap) = if frame.dot() >= CELL && points.len() <= 5_000 {
+    let (path, width, cap) = if frame.dot() >= CELL && points.len() <= DOTS_MAX {
         (frame.dots(&points), frame.dot(), "round")
     } else {
         let cells = points.iter().map(|it| frame.at(*it)).map(|[x, y]| (y / CELL, x / CELL));
         let (cells, mut path) = (Vec::from_iter(BTreeSet::from_iter(cells)), String::new());
-        for run in cells.chunk_by(|a, b| *b == (a.0, a.1 + 1)) {
+        // Draw one line for each horizontal run of occupied cells.
+        for run in cells.chunk_by(|&(y, x), &next| next == (y, x + 1)) {
             let ((y, x), length) = (run[0], run.len() as i32);
             let _ = write!(path, "M{} {}h{}", x * CELL, y * CELL + CELL / 2, length * CELL);
         }

@@ -79,7 +79,6 @@ impl<Q, A> Queues<Q, A> {
     }
 }
 
-/// Returns the status of a visitor who polls.
 pub async fn status(shop: &Shop, event_id: u64, visitor: Bytes) -> Result<api::Place, Refusal> {
     read(shop, (event_id, POLL_PAUSE), visitor).await
 }
@@ -109,9 +108,9 @@ async fn read(shop: &Shop, key: Key, visitor: Bytes) -> Result<api::Place, Refus
     response.await.unwrap_or_else(|_| Err(Refusal::new("BUSY")))
 }
 
-/// Joins, and returns the visitor's place.
 pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place, Refusal> {
-    let key = (request.event_id, Duration::ZERO);
+    let event_id = request.event_id;
+    let key = (event_id, Duration::ZERO);
     let (reply, response) = oneshot::channel();
     let queues = shop.state::<Queues<api::JoinRequest, api::Place>>();
     // Some joins cannot be batched: `JoinBatch` takes neither holders' names nor `rejoin`, and verifying a CAPTCHA
@@ -123,7 +122,7 @@ pub async fn join(shop: &Shop, request: &api::JoinRequest) -> Result<api::Place,
         shop.spawn(async move {
             while let Some(jobs) = queues.take(key) {
                 let is_crowd = jobs.len() >= CROWD_MIN;
-                _ = timeout(BATCH_TIMEOUT, join_all(&client, key.0, jobs)).await;
+                _ = timeout(BATCH_TIMEOUT, join_all(&client, event_id, jobs)).await;
                 if is_crowd {
                     queues.gather(key).await;
                 }

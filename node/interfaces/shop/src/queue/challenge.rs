@@ -3,22 +3,31 @@
 use super::entry::Entry;
 use crate::prelude::*;
 
-/// Returns a CAPTCHA service's name, its script, and the origins that it needs.
-fn service(kind: &str) -> Option<(&'static str, &'static str, &'static [&'static str])> {
+#[derive(Clone, Copy)]
+struct CaptchaService {
+    company: &'static str,
+    script: &'static str,
+    /// The origins that the page must be allowed to load from.
+    origins: &'static [&'static str],
+}
+
+fn service(kind: &str) -> Option<CaptchaService> {
     Some(match kind {
-        "turnstile" => (
-            "Cloudflare",
-            "https://challenges.cloudflare.com/turnstile/v0/api.js",
-            &["https://challenges.cloudflare.com"],
-        ),
-        "hcaptcha" => {
-            ("hCaptcha", "https://js.hcaptcha.com/1/api.js", &["https://hcaptcha.com", "https://*.hcaptcha.com"])
-        }
-        "recaptcha-v2" | "recaptcha-v3" => (
-            "Google",
-            "https://www.recaptcha.net/recaptcha/api.js",
-            &["https://www.recaptcha.net", "https://www.gstatic.com", "https://www.gstatic.cn"],
-        ),
+        "turnstile" => CaptchaService {
+            company: "Cloudflare",
+            script: "https://challenges.cloudflare.com/turnstile/v0/api.js",
+            origins: &["https://challenges.cloudflare.com"],
+        },
+        "hcaptcha" => CaptchaService {
+            company: "hCaptcha",
+            script: "https://js.hcaptcha.com/1/api.js",
+            origins: &["https://hcaptcha.com", "https://*.hcaptcha.com"],
+        },
+        "recaptcha-v2" | "recaptcha-v3" => CaptchaService {
+            company: "Google",
+            script: "https://www.recaptcha.net/recaptcha/api.js",
+            origins: &["https://www.recaptcha.net", "https://www.gstatic.com", "https://www.gstatic.cn"],
+        },
         _ => return None,
     })
 }
@@ -28,17 +37,17 @@ pub async fn page(cx: &Context, entry: &Entry, refusal: &Refusal) -> Reply {
     let answer = if service.is_some() { "captcha" } else { "proof" };
     let title = cx.t("queue.challenge.title");
     let mut page = Page::new(cx, title).event(entry.event_id).narrow().style("queue.css").script("challenge.js");
-    for origin in service.map_or(&[][..], |(_, _, origins)| origins) {
+    for origin in service.map_or(&[][..], |it| it.origins) {
         page = page.allow_origin(origin);
     }
     let body = html! {
         form.card.center.queue id="challenge" method="post" action=(cx.path())
             data-challenge=(refusal.get("challenge")) data-hardness=(refusal.get("hardness")) data-visitor=(hex::encode(entry.visitor))
             data-captcha=(refusal.get("captcha")) data-site-key=(refusal.get("site_key")) data-action=(refusal.get("action"))
-            data-script=[service.map(|(_, script, _)| script)] {
+            data-script=[service.map(|it| it.script)] {
             div.status-mark { (ui::icon("lock")) }
             h1 { (title) }
-            @if let Some((company, _, _)) = service {
+            @if let Some(CaptchaService { company, .. }) = service {
                 @if !refusal.get("refused").is_empty() { (ui::notice(Tone::Warning, cx.t("queue.challenge.refused"))) }
                 p { (cx.tf("queue.challenge.captcha", &[("company", &company)])) }
                 button.button.primary.js-only id="start" type="button" { (cx.t("queue.challenge.start")) }

@@ -1,4 +1,4 @@
-//! Recomputes one visitor's position in the published shuffle of the lobby (those who joined before the sale opened).
+//! Recomputes one visitor's position in the published shuffle of the lobby.
 //!
 //! The shuffle is a Feistel permutation with cycle walking. `draw.js` does the same in the browser.
 
@@ -7,9 +7,8 @@ use siphasher::sip::SipHasher24;
 
 const ROUNDS: u8 = 10;
 
-/// Returns the shuffled position of the visitor who arrived at index `rank` in a lane (one of the room's separate
-/// queues) whose lobby had `lobby_len` visitors. `beacon` is an optional public random value that is mixed into the
-/// seed.
+/// Returns the shuffled position of the visitor who arrived at index `rank` in a lane whose lobby had `lobby_len`
+/// visitors. `beacon` may be empty.
 pub fn place(seed: &[u8], beacon: &[u8], lane: u8, lobby_len: u32, rank: u32) -> u32 {
     if rank >= lobby_len {
         return rank;

@@ -1,7 +1,7 @@
 //! The page on which a visitor joins the waiting room. Its public version is cached and cannot identify the visitor.
 //!
-//! The *lobby* is the period before the sale in which visitors can already join. A fair room prefers a sign-in. A
-//! *high-demand* room requires one, and the attendees' names, which are *binding*: tickets are sold only to them.
+//! A *fair* room prefers a sign-in. A *high-demand* room requires one, and the attendees' names, which are *binding*:
+//! tickets are sold only to them.
 
 use onsale_proto::channel::v1::RoomPhase;
 
@@ -17,10 +17,16 @@ const CODE_BYTES_MAX: usize = 64;
 /// The parameter with which a visitor asks to sign in before joining.
 pub(super) const SIGN_IN: &str = "sign_in";
 
+#[derive(PartialEq)]
+enum Version {
+    Public,
+    Private,
+}
+
 pub(crate) async fn public_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     match Overview::load(&cx, event_id).await? {
-        Some(overview) => show(&cx, &overview, false, None).await,
+        Some(overview) => show(&cx, &overview, Version::Public, None).await,
         None => cx.redirect(format!("/e/{event_id}")),
     }
 }
@@ -38,7 +44,7 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
     match existing {
         Some(entry) if !cx.has("place") => cx.redirect(entry.exact_status_path(&cx)),
         _ if (is_high_demand || cx.has(SIGN_IN)) && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
-        _ => show(&cx, &overview, true, None).await,
+        _ => show(&cx, &overview, Version::Private, None).await,
     }
 }
 
@@ -60,7 +66,7 @@ fn promo_code(cx: &Context) -> &str {
 
 fn join_url(cx: &Context, event_id: u64, place: Option<&str>) -> String {
     let code = Some(promo_code(cx)).filter(|code| !code.is_empty());
-    let query = serde_urlencoded::to_string([("place", place), ("code", code)]).unwrap_or_default();
+    let query = encode_query([("place", place), ("code", code)]);
     cx.url(format!("/e/{event_id}/queue/join?{query}").trim_end_matches('?'))
 }
 
@@ -93,7 +99,6 @@ pub async fn submit(cx: Context) -> Reply {
                     _ = Box::pin(join::leave_unless_admitted(&cx, &earlier)).await;
                 }
                 entry.set_cookie(&cx, &overview.room);
-                // Tell the status page if the visitor gave an email address that could not be saved.
                 let query = if email.is_empty() || entry.has_contact { "" } else { "?unsaved=1" };
                 return cx.redirect(entry.path(&cx) + query);
             }
@@ -114,7 +119,7 @@ pub async fn submit(cx: Context) -> Reply {
         },
     };
     let message = cx.form_error_message(error)?;
-    Box::pin(show(&cx, &overview, true, Some(message))).await
+    Box::pin(show(&cx, &overview, Version::Private, Some(message))).await
 }
 
 fn read_named(cx: &Context, overview: &Overview, visitor: [u8; 16]) -> Result<Entry, Error> {
@@ -156,7 +161,8 @@ fn offers_sign_in(cx: &Context, overview: &Overview, is_private: bool) -> bool {
     overview.prefers_sign_in() && !overview.room.high_demand && !(is_private && sign_in::email(cx).is_some())
 }
 
-async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
+async fn show(cx: &Context, overview: &Overview, version: Version, error: Option<String>) -> Reply {
+    let is_private = version == Version::Private;
     let (room, event) = (&*overview.room, overview.event());
     let url = join_url(cx, event.event_id, None);
     let until_lobby_ms = room.lobby_at_ms.saturating_sub(confirmed_ms());
@@ -179,20 +185,20 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
         section.card {
             h1 { (title) }
             p.muted { (note) }
-            @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+            (ui::error_notice(error.as_deref()))
             @if is_selling {
                 ul.facts {
-                    @if room.phase() == RoomPhase::Lobby { li { (ui::icon("clock")) span { (overview.opening(cx)) } } }
-                    @if waiting > 0 { li { (ui::icon("users")) span { (cx.tf("queue.join.crowd", &[("count", &cx.count(waiting))])) } } }
-                    li { (ui::icon("ticket")) span { (cx.tn("queue.join.limit", overview.party_max())) } }
-                    @if room.high_demand { li { (ui::icon("lock")) span { (cx.t("queue.join.high_demand")) } } }
+                    @if room.phase() == RoomPhase::Lobby { (ui::fact("clock", overview.opening(cx))) }
+                    @if waiting > 0 { (ui::fact("users", cx.tf("queue.join.crowd", &[("count", &cx.count(waiting))]))) }
+                    (ui::fact("ticket", cx.tn("queue.join.limit", overview.party_max())))
+                    @if room.high_demand { (ui::fact("lock", cx.t("queue.join.high_demand"))) }
                 }
                 // `reach` estimates how many more visitors the remaining tickets can serve.
                 @if room.phase() == RoomPhase::Admitting && room.reach.is_some_and(|reach| waiting >= reach) {
                     (ui::notice(Tone::Warning, cx.t("queue.out_of_reach")))
                 }
                 @if until_lobby_s > 0 {
-                    (ui::notice(Tone::Info, cx.tf("queue.join.early", &[("time", &cx.date_time(room.lobby_at_ms, &event.time_zone))])))
+                    (ui::notice(Tone::Info, cx.tf_time("queue.join.early", room.lobby_at_ms, &event.time_zone)))
                 }
                 @if offers_sign_in(cx, overview, is_private) && !room.closed {
                     p { (cx.t("queue.join.fair")) }
@@ -205,7 +211,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
                 } @else if error.is_some() || (until_lobby_s == 0 && (!room.closed || room.high_demand)) {
                     // A cached form cannot identify its visitor, so only a script keeps a double click from taking two places.
                     div.js-only[!is_private] { (cx.form(&url, fields(cx, overview, is_private))) }
-                    @if !is_private { a.button.wide.no-js-only.primary[!offers_sign_in(cx, overview, false)] id="to-form" href=(url) { (title) } }
+                    @if !is_private { a.button.wide.no-js-only.primary[!offers_sign_in(cx, overview, is_private)] id="to-form" href=(url) { (title) } }
                 }
                 @if !is_private && until_lobby_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
             }
@@ -225,9 +231,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
 fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
     let existing = Entry::from_request(cx, overview.event().event_id).filter(|_| is_private);
     let (max, is_second_choice) = (overview.party_max(), offers_sign_in(cx, overview, is_private));
-    let email = |label| {
-        Field::new(cx, "email", label).kind("email").autocomplete("email").max(254).hint(cx.t("queue.notify.hint"))
-    };
+    let email = |label| Field::email(cx, label).hint(cx.t("queue.notify.hint"));
     html! {
         @if overview.room.high_demand {
             h2 { (cx.t("queue.names.title")) }
@@ -240,7 +244,7 @@ fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
             @if let Some(existing) = &existing { input type="hidden" name="place" value=(existing.token(cx)); }
             div.row.between {
                 b { (cx.t("queue.party")) }
-                (ui::stepper(cx, "party", cx.t("queue.party"), existing.map_or(2, |existing| existing.party).min(max), 1, max))
+                (ui::stepper(cx, "party", cx.t("queue.party"), existing.map_or(2, |existing| existing.party).min(max), 1..=max))
             }
             @if overview.sale.offer.sends_email {
                 @if overview.is_sold_out() { (email(cx.t("queue.email")).required()) } @else { (email(cx.t("queue.email_optional"))) }

@@ -40,7 +40,6 @@ impl Entry {
         cx.unseal(PURPOSE, cx.param("token"))
     }
 
-    /// Reads the token from the `place` parameter, or else from the cookie.
     pub(crate) fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
         Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::from_cookie(cx, event_id))
     }
@@ -60,7 +59,7 @@ impl Entry {
     }
 
     pub fn token(&self, cx: &Context) -> String {
-        cx.seal(PURPOSE, self, u64::MAX)
+        cx.seal(PURPOSE, self)
     }
 
     pub fn path(&self, cx: &Context) -> String {
@@ -75,7 +74,7 @@ impl Entry {
     /// Returns the query that carries the place and its code to another page.
     pub fn query(&self, cx: &Context) -> String {
         let code = Some(&self.code).filter(|code| !code.is_empty());
-        serde_urlencoded::to_string([("place", Some(&self.token(cx))), ("code", code)]).unwrap_or_default()
+        encode_query([("place", Some(&self.token(cx))), ("code", code)])
     }
 
     pub(crate) fn visitor_key(&self) -> Bytes {

@@ -32,7 +32,7 @@ pub(crate) fn is_anonymous(cx: &Context, entry: &Entry) -> bool {
     pseudonyms(cx, "queue visitor", entry.event_id, &cx.buyer()).contains(&entry.visitor)
 }
 
-/// Returns the keys of the signed-in person, if any. All spellings of one inbox count as the same visitor.
+/// Returns the keys of the signed-in person, if any. All spellings of one email address count as the same visitor.
 pub(crate) fn account_keys(cx: &Context, event_id: u64) -> Vec<[u8; 16]> {
     let keys = |email: String| pseudonyms(cx, "queue account", event_id, sign_in::mailbox_key(&email).as_bytes());
     sign_in::email(cx).map(keys).unwrap_or_default()
@@ -64,7 +64,6 @@ fn request(cx: &Context, overview: &Overview, entry: &Entry, email: &str) -> api
         device_hash: hash("queue device", cx.buyer()),
         proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
         captcha_token: cx.value("captcha").to_owned(),
-        // A binding entry restricts the tickets to the people named when joining.
         holders: if entry.is_binding { entry.holders(&sign_in::subject_id(cx, email)) } else { Vec::new() },
         ..Default::default()
     }
@@ -109,7 +108,7 @@ pub(crate) async fn add_contact(
         linked.guests.clear();
         link = cx.absolute_url(linked.exact_status_path(cx));
     }
-    let contact = Some(Box::new(contact(cx, email, link)));
+    let contact = Some(Box::new(sign_in::contact(cx, email, link)));
     cx.call(api::JoinRequest { contact, ..request(cx, overview, entry, email) }).await?;
     entry.has_contact = true;
     Ok(())
@@ -128,18 +127,8 @@ pub(crate) async fn leave_unless_admitted(cx: &Context, entry: &Entry) -> Result
     }
 }
 
-pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
-    api::Contact {
-        mail: email.to_owned(),
-        language: cx.reader_tag(),
-        subject: sign_in::subject_id(cx, email),
-        order_url: link,
-        ..Default::default()
-    }
-}
-
 pub(crate) fn read_email(cx: &Context) -> Result<String, Error> {
-    sign_in::normalize_email(cx.value("email")).ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
+    sign_in::normalize_email(cx.value("email")).ok_or_else(|| cx.invalid("queue.email_invalid"))
 }
 
 pub(crate) fn read_party_size(cx: &Context, max: u32) -> Result<u32, Error> {

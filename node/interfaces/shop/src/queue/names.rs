@@ -1,8 +1,8 @@
 //! The fields in which a visitor names the people who will attend.
 
 use super::entry::Guest;
+use crate::form::half_width_char;
 use crate::prelude::*;
-use crate::sign_in::half_width;
 
 /// These limits keep the queue token short enough for a cookie and for the link in an email.
 pub(crate) const GUESTS_MAX: u32 = 10;
@@ -60,6 +60,6 @@ pub fn read(cx: &Context, count: u32) -> Result<Vec<Guest>, Error> {
 
 /// Normalises spaces, and the full-width letters and digits that Chinese keyboards produce.
 fn one_line(text: &str) -> String {
-    let text: String = text.chars().map(half_width).collect();
+    let text: String = text.chars().map(half_width_char).collect();
     Vec::from_iter(text.split_whitespace()).join(" ")
 }

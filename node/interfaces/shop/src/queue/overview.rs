@@ -1,7 +1,6 @@
 //! The content that all visitors of a waiting room share: its state, the remaining prices and the organiser's message.
 //!
-//! Those who join before the sale opens form the *lobby*, which is shuffled with a `seed` and an optional public random
-//! value, the `beacon`. The `commitment` is the seed's hash, which is published in advance.
+//! The *draw* shuffles the lobby with a `seed`, whose hash is published in advance as the `commitment`.
 
 use onsale_proto::channel::v1::RoomPhase;
 use serde_json::{Value, json};
@@ -96,7 +95,7 @@ impl Overview {
         let Some((min, max)) = min.zip(available().map(|price| price.total_most.max(price.total)).max()) else {
             return String::new();
         };
-        let money = |amount| cx.money(amount, &offer.currency, offer.decimals);
+        let money = |amount| self.sale.money(cx, amount);
         let range = if min == max { money(min) } else { format!("{} – {}", money(min), money(max)) };
         // Say so if a cheaper category has sold out.
         if categories().filter_map(|category| category.prices.first()).any(|price| price.total < min) {

@@ -1,7 +1,6 @@
 //! A visitor's position and wait, estimated from the waiting room's state. `queue-place.js` has the same rules.
 //!
-//! A room has one or more *lanes*: separate queues that are admitted in proportion to their weights. The *draw*
-//! shuffles everyone who joined before the sale opened.
+//! Lanes are admitted in proportion to their weights. The *draw* is the shuffle of the lobby.
 
 use super::draw;
 use super::entry::Entry;
@@ -64,7 +63,6 @@ impl Position {
         room.phase() == api::RoomPhase::Admitting && room.reach.is_some_and(|reach| self.total_ahead(room) >= reach)
     }
 
-    /// Returns the wait as a range of minutes.
     fn minutes(self, room: &api::Room) -> Option<(u64, u64)> {
         let before = self.total_ahead(room);
         let min = before.saturating_mul(room.wait_per_visitor_us?) / MINUTE_US;

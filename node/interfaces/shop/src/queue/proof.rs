@@ -2,13 +2,14 @@
 
 use super::entry::Entry;
 use crate::prelude::*;
+use crate::sign_in;
 
 /// A proof costs the engine about a thousand hashes.
 const PROOFS: Limit = Limit::new("queue_proof", 20, Duration::from_secs(60));
 
 pub async fn page(cx: Context) -> Reply {
     let entry = Entry::from_path(&cx)?;
-    cx.check_rate_limit(&PROOFS, &crate::sign_in::client(&cx, 0), 1)?;
+    cx.check_rate_limit(&PROOFS, &sign_in::client(&cx, sign_in::WHOLE_SHOP), 1)?;
     let request = api::ProofRequest { event_id: entry.event_id, visitor: entry.visitor_key() };
     let proof = cx.call(request).await?;
     let title = cx.t("queue.draw.entry");

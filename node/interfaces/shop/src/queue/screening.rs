@@ -3,12 +3,11 @@
 /// The priority class that selects a room's slow lane.
 const SLOW_CLASS: u8 = 255;
 
-/// How a visitor joins a waiting room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Screening {
     /// The room treats everybody alike, and a network that joins very often is slowed.
     ByNetwork,
-    /// The visitor has proved an inbox, and counts apart from a network that many fans may share.
+    /// The visitor has verified an email address, and is counted apart from a network that many fans may share.
     Verified,
     /// The visitor could have signed in. Nobody is turned away, but they wait in the slow lane.
     Unverified,

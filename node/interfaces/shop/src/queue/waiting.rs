@@ -1,7 +1,6 @@
 //! The page on which a visitor waits in the queue. Opening its URL on another device transfers the place.
 //!
-//! The URL's token is an [`Entry`]. It is *binding* if tickets may be sold only to the attendees named in it. The
-//! *draw* is the shuffle of the *lobby*, which is everyone who joined before the sale opened.
+//! The URL's token is an [`Entry`]. It is *binding* if tickets may be sold only to the attendees named in it.
 
 mod shared;
 
@@ -17,7 +16,6 @@ use super::{batch, challenge, entrance, join, names};
 use crate::prelude::*;
 use crate::repeats;
 
-/// The data for one request of a queued visitor.
 struct QueuedVisitor {
     entry: Entry,
     overview: Overview,
@@ -101,24 +99,24 @@ impl QueuedVisitor {
 }
 
 pub async fn page(cx: Context) -> Reply {
-    let mut visit = match QueuedVisitor::load(&cx).await {
+    let mut visitor = match QueuedVisitor::load(&cx).await {
         Err(error) if error.is_unavailable() => return Box::pin(outage_page(&cx)).await,
-        visit => visit?,
+        visitor => visitor?,
     };
-    visit.entry.has_left = visit.phase() == VisitorPhase::Left;
-    let entry = &visit.entry;
+    visitor.entry.has_left = visitor.phase() == VisitorPhase::Left;
+    let entry = &visitor.entry;
     // Opening a friend's link, or an outdated one, must not replace the browser's own place.
     if Entry::from_cookie(&cx, entry.event_id)
         .is_none_or(|own| own.visitor == entry.visitor && own.number <= entry.number)
     {
-        entry.set_cookie(&cx, &visit.overview.room);
+        entry.set_cookie(&cx, &visitor.overview.room);
     }
-    match shared::page(&cx, &visit).await {
+    match shared::page(&cx, &visitor).await {
         Some(response) => Ok(response),
         None => {
-            let page = Box::pin(show(&cx, &visit, None)).await?;
+            let page = Box::pin(show(&cx, &visitor, None)).await?;
             // The page of a visitor who still waits has their own position.
-            Ok(if visit.phase() == VisitorPhase::Admitted { repeats::compress(&cx, page) } else { page })
+            Ok(if visitor.phase() == VisitorPhase::Admitted { repeats::compress(&cx, page) } else { page })
         }
     }
 }
@@ -141,70 +139,70 @@ pub async fn status(cx: Context) -> Reply {
 }
 
 pub async fn notify(cx: Context) -> Reply {
-    let mut visit = QueuedVisitor::load(&cx).await?;
-    if visit.phase() != VisitorPhase::Waiting {
-        return cx.redirect(visit.entry.exact_status_path(&cx));
+    let mut visitor = QueuedVisitor::load(&cx).await?;
+    if visitor.phase() != VisitorPhase::Waiting {
+        return cx.redirect(visitor.entry.exact_status_path(&cx));
     }
     let added = match join::read_email(&cx) {
-        Ok(email) => join::add_contact(&cx, &visit.overview, &mut visit.entry, &email).await,
+        Ok(email) => join::add_contact(&cx, &visitor.overview, &mut visitor.entry, &email).await,
         Err(error) => Err(error),
     };
     match added {
-        Ok(()) => cx.redirect(visit.entry.path(&cx)),
+        Ok(()) => cx.redirect(visitor.entry.path(&cx)),
         Err(Error::Refused(refusal)) if refusal.is("CHALLENGE_REQUIRED") => {
-            challenge::page(&cx, &visit.entry, &refusal).await
+            challenge::page(&cx, &visitor.entry, &refusal).await
         }
-        Err(error) => show(&cx, &visit, Some(cx.form_error_message(error)?)).await,
+        Err(error) => show(&cx, &visitor, Some(cx.form_error_message(error)?)).await,
     }
 }
 
 /// Saves attendee names for the checkout, so that the visitor can enter them before the hold's timer starts.
 pub(crate) async fn save_names(cx: Context) -> Reply {
-    let mut visit = QueuedVisitor::load(&cx).await?;
-    if visit.entry.is_binding {
+    let mut visitor = QueuedVisitor::load(&cx).await?;
+    if visitor.entry.is_binding {
         return Err(Error::Forbidden);
     }
-    match names::read(&cx, visit.entry.party) {
-        Ok(guests) => visit.entry.guests = guests,
-        Err(error) => return show(&cx, &visit, Some(cx.form_error_message(error)?)).await,
+    match names::read(&cx, visitor.entry.party) {
+        Ok(guests) => visitor.entry.guests = guests,
+        Err(error) => return show(&cx, &visitor, Some(cx.form_error_message(error)?)).await,
     }
-    cx.redirect(visit.entry.path(&cx))
+    cx.redirect(visitor.entry.path(&cx))
 }
 
 pub async fn leave(cx: Context) -> Reply {
-    let visit = QueuedVisitor::load(&cx).await?;
-    if matches!(visit.phase(), VisitorPhase::Waiting | VisitorPhase::Admitted) {
-        join::leave(&cx, &visit.entry).await?;
+    let visitor = QueuedVisitor::load(&cx).await?;
+    if matches!(visitor.phase(), VisitorPhase::Waiting | VisitorPhase::Admitted) {
+        join::leave(&cx, &visitor.entry).await?;
     }
-    cx.redirect(visit.entry.exact_status_path(&cx))
+    cx.redirect(visitor.entry.exact_status_path(&cx))
 }
 
 /// Renders the page. `shared` reuses it for visitors far back in the queue, so anything that differs between them must
 /// be in that module's personal values or cache key.
-async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Reply {
-    let (overview, event) = (&visit.overview, visit.overview.event());
-    let is_waiting = visit.phase() == VisitorPhase::Waiting;
-    let (title, card) = if is_waiting { (overview.state(cx).0, progress(cx, visit)) } else { outcome(cx, visit) };
+async fn show(cx: &Context, visitor: &QueuedVisitor, error: Option<String>) -> Reply {
+    let (overview, event) = (&visitor.overview, visitor.overview.event());
+    let is_waiting = visitor.phase() == VisitorPhase::Waiting;
+    let (title, card) = if is_waiting { (overview.state(cx).0, progress(cx, visitor)) } else { outcome(cx, visitor) };
     // The link in the email about a resale offer asks for the exact status.
-    let resale = match visit.place {
-        Some(_) => crate::resale_turn::card(cx, &overview.sale, visit.entry.visitor).await,
+    let resale = match visitor.place {
+        Some(_) => crate::resale_turn::card(cx, &overview.sale, visitor.entry.visitor).await,
         None => Markup::default(),
     };
     let body = html! {
         (ui::event_header(cx, event))
-        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (ui::error_notice(error.as_deref()))
         @if cx.has("unsaved") { (ui::notice(Tone::Warning, cx.t("queue.notify.unsaved"))) }
         (overview.announcement(cx))
         (resale)
         (card)
         @if is_waiting {
-            (fairness_notices(cx, visit))
+            (fairness_notices(cx, visitor))
             (overview.resale_link(cx).await)
-            (preparation_forms(cx, visit))
+            (preparation_forms(cx, visitor))
             (overview.price_card(cx))
-            (extra_cards(cx, visit))
+            (extra_cards(cx, visitor))
         } @else {
-            p.small.center { a href=(cx.url(visit.entry.path(cx) + "/proof")) { (cx.t("queue.draw.entry")) } }
+            p.small.center { a href=(cx.url(visitor.entry.path(cx) + "/proof")) { (cx.t("queue.draw.entry")) } }
         }
     };
     let mut page =
@@ -212,16 +210,15 @@ async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Rep
     if is_waiting {
         page = page.script("queue.js").preload("queue-place.js").preload("draw.js").preload("hashes.js");
     }
-    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
+    page.rejected_if(error.is_some()).show(body).await
 }
 
-/// Returns the title and the card for a visitor who no longer waits.
-fn outcome(cx: &Context, visit: &QueuedVisitor) -> (&'static str, Markup) {
-    let (entry, phase, place) = (&visit.entry, visit.phase(), visit.place.unwrap_or_default());
+fn outcome(cx: &Context, visitor: &QueuedVisitor) -> (&'static str, Markup) {
+    let (entry, phase, place) = (&visitor.entry, visitor.phase(), visitor.place.unwrap_or_default());
     let (icon, title, note): (_, _, String) = match phase {
         VisitorPhase::Admitted => {
             let minutes = (place.pass_ends_ms.saturating_sub(confirmed_ms()) / 60_000).max(1);
-            let time = cx.time(place.pass_ends_ms, &visit.overview.event().time_zone);
+            let time = cx.time(place.pass_ends_ms, &visitor.overview.event().time_zone);
             ("ticket", cx.t("queue.turn.title"), cx.tf("queue.turn.note", &[("minutes", &minutes), ("time", &time)]))
         }
         VisitorPhase::Expired => ("clock", cx.t("queue.missed.title"), cx.t("queue.missed.note").into()),
@@ -232,7 +229,7 @@ fn outcome(cx: &Context, visit: &QueuedVisitor) -> (&'static str, Markup) {
         VisitorPhase::Closed => ("info", cx.t("queue.ended.title"), cx.t("queue.ended.note").into()),
         _ => ("info", cx.t("queue.left.title"), cx.t("queue.left.note").into()),
     };
-    let (event, query) = (cx.url(format!("/e/{}", entry.event_id)), entry.query(cx));
+    let (event, query) = (cx.event_url(entry.event_id), entry.query(cx));
     let is_admitted = phase == VisitorPhase::Admitted;
     let card = html! {
         section.card.center.queue {
@@ -255,15 +252,15 @@ fn outcome(cx: &Context, visit: &QueuedVisitor) -> (&'static str, Markup) {
 }
 
 /// Shows the place. `queue.js` keeps the elements with an ID up to date.
-fn progress(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
-    let ((title, note), skipped) = (overview.state(cx), visit.skipped_notice(cx));
+fn progress(cx: &Context, visitor: &QueuedVisitor) -> Markup {
+    let (entry, overview, room) = (&visitor.entry, &visitor.overview, &*visitor.overview.room);
+    let ((title, note), skipped) = (overview.state(cx), visitor.skipped_notice(cx));
     let data = json!({
-        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": EXACT_STATUS_AHEAD_MAX, "now_ms": visit.now_ms,
+        "event_id": entry.event_id, "lane": entry.lane, "rank": entry.rank, "near": EXACT_STATUS_AHEAD_MAX, "now_ms": visitor.now_ms,
         "url": cx.url(entry.path(cx)),
         "room_url": cx.url(format!("/e/{}/room.json", entry.event_id)),
         "room": overview.to_json(cx),
-        "status": visit.status(cx),
+        "status": visitor.status(cx),
         "texts": {
             "unknown": cx.t("queue.wait.unknown"), "short": cx.t("queue.wait.short"),
             "minutes": cx.t("queue.wait.minutes"), "hours": cx.t("queue.wait.hours"),
@@ -277,7 +274,7 @@ fn progress(cx: &Context, visit: &QueuedVisitor) -> Markup {
                 p.figure id="countdown" role="timer" {}
                 p id="opening" { (overview.opening(cx)) }
             }
-            (position_panel(cx, visit))
+            (position_panel(cx, visitor))
             p id="skipped" hidden[skipped.is_empty()] { (skipped) }
             div id="offline" hidden { (ui::notice(Tone::Warning, cx.t("queue.offline"))) }
             div id="mismatch" hidden { (ui::notice(Tone::Warning, cx.t("queue.draw.mismatch"))) }
@@ -292,10 +289,9 @@ fn progress(cx: &Context, visit: &QueuedVisitor) -> Markup {
     }
 }
 
-/// Shows the number of people ahead and the wait.
-fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let room = &*visit.overview.room;
-    let (position, skipped) = (visit.position(), visit.skipped_notice(cx));
+fn position_panel(cx: &Context, visitor: &QueuedVisitor) -> Markup {
+    let room = &*visitor.overview.room;
+    let (position, skipped) = (visitor.position(), visitor.skipped_notice(cx));
     html! {
         div.stack id="position" hidden[position.is_none()] {
             dl.queue-numbers {
@@ -312,8 +308,8 @@ fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
 }
 
 /// Tells a visitor that a sign-in would move them ahead, or that their party is larger than a pass now allows.
-fn fairness_notices(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
+fn fairness_notices(cx: &Context, visitor: &QueuedVisitor) -> Markup {
+    let (entry, overview, room) = (&visitor.entry, &visitor.overview, &*visitor.overview.room);
     html! {
         @if overview.prefers_sign_in() && room.slow_lane == Some(entry.lane) && !room.high_demand && !room.closed {
             section.card {
@@ -329,14 +325,17 @@ fn fairness_notices(cx: &Context, visit: &QueuedVisitor) -> Markup {
     }
 }
 
-/// Renders the forms for an email notification and for the attendees' names.
-fn preparation_forms(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let (entry, url) = (&visit.entry, cx.url(visit.entry.path(cx)));
-    let email = visit.form(cx, format!("{url}/notify"), html! {
-        (Field::new(cx, "email", cx.t("queue.email")).kind("email").autocomplete("email").required().max(254).hint(cx.t("queue.notify.hint")))
-        button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
-    });
-    let sends_email = visit.overview.sale.offer.sends_email;
+fn preparation_forms(cx: &Context, visitor: &QueuedVisitor) -> Markup {
+    let (entry, url) = (&visitor.entry, cx.url(visitor.entry.path(cx)));
+    let email = visitor.form(
+        cx,
+        format!("{url}/notify"),
+        html! {
+            (Field::email(cx, cx.t("queue.email")).required().hint(cx.t("queue.notify.hint")))
+            button.button id="notify" { (ui::icon("mail")) (cx.t("queue.notify.submit")) }
+        },
+    );
+    let sends_email = visitor.overview.sale.offer.sends_email;
     html! {
         @if sends_email && entry.has_contact {
             details.card open[cx.has("email")] { summary { (cx.t("queue.notify.done")) } p.muted { (cx.t("queue.notify.change")) } (email) }
@@ -346,13 +345,13 @@ fn preparation_forms(cx: &Context, visit: &QueuedVisitor) -> Markup {
         @if entry.is_binding {
             section.card {
                 h2 { (cx.t("queue.names.title")) }
-                ul.facts { @for guest in &entry.guests { li { (ui::icon("user")) span { (guest.name) } } } }
+                ul.facts { @for guest in &entry.guests { (ui::fact("user", &guest.name)) } }
             }
-        } @else if visit.overview.sale.offer.real_names {
+        } @else if visitor.overview.sale.offer.real_names {
             section.card {
                 h2 { (cx.t("queue.names.title")) }
                 @if entry.guests.is_empty() { p.muted { (cx.t("queue.names.optional")) } } @else { (ui::notice(Tone::Success, cx.t("queue.names.saved"))) }
-                (visit.form(cx, format!("{url}/names"), html! {
+                (visitor.form(cx, format!("{url}/names"), html! {
                     (names::fields(cx, entry.party, entry.party, &entry.guests))
                     button.button id="save-names" { (cx.t("queue.names.save")) }
                 }))
@@ -361,8 +360,8 @@ fn preparation_forms(cx: &Context, visit: &QueuedVisitor) -> Markup {
     }
 }
 
-fn extra_cards(cx: &Context, visit: &QueuedVisitor) -> Markup {
-    let (room, path) = (&visit.overview.room, visit.entry.path(cx));
+fn extra_cards(cx: &Context, visitor: &QueuedVisitor) -> Markup {
+    let (room, path) = (&visitor.overview.room, visitor.entry.path(cx));
     html! {
         details.card {
             summary { (cx.t("queue.device.title")) }
@@ -380,7 +379,7 @@ fn extra_cards(cx: &Context, visit: &QueuedVisitor) -> Markup {
         details.card {
             summary { (cx.t("queue.leave.title")) }
             p { (cx.t("queue.leave.note")) }
-            (visit.form(cx, cx.url(format!("{path}/leave")), html! { button.button.danger id="leave" { (cx.t("queue.leave.submit")) } }))
+            (visitor.form(cx, cx.url(format!("{path}/leave")), html! { button.button.danger id="leave" { (cx.t("queue.leave.submit")) } }))
         }
     }
 }

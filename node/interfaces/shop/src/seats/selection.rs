@@ -9,12 +9,10 @@ use crate::offer::Sale;
 use crate::picker::{Area, COMPANIONS_MAX, Choice, TICKETS_MAX, View, check_companions, standing_areas};
 use crate::plan::plan;
 use crate::prelude::*;
+use crate::{sign_in, total};
 
-/// Fees and taxes are rounded for the whole order, so it may cost this many minor units more for each further ticket.
-const ROUNDING: i64 = 2;
 const CODE_QUOTES: Limit = Limit::new("code_quotes", 40, Duration::from_secs(600));
 
-/// Tickets of one category, if it is known.
 struct Part {
     category: Option<u32>,
     count: u32,
@@ -33,17 +31,17 @@ pub async fn read(cx: &Context, sale: &Sale, choice: &Choice) -> Result<(Selecti
     // when adding to a basket, whose total includes other tickets.
     let mut shown = shown_total(cx.value("shown"), &parts).filter(|_| basket.is_empty());
     let accepted = cx.value("accepted").parse().unwrap_or(0);
-    let tolerance = ROUNDING * (i64::from(choice.count()) - 1);
+    let tolerance = total::rounding_tolerance(choice.count().into());
     let mut lines = Vec::new();
-    let mut left = sale.viewer.as_ref().map_or(0, |it| it.tickets_left);
+    let mut member_tickets_left = sale.viewer.as_ref().map_or(0, |it| it.tickets_left);
     for Part { category, count, line } in parts {
         let ticket_type = ticket_type(cx, sale, category).await?;
         let mut tickets = Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count }));
         // Seats beyond a member's allowance get the public type, if that is on sale.
         if let Some((own, public)) = member_and_public_price(sale, category) {
-            let extra = count.saturating_sub(left);
-            left -= count - extra;
-            let counts = [(own, count - extra), (public, extra)].into_iter().filter(|it| it.1 > 0);
+            let extra = count.saturating_sub(member_tickets_left);
+            member_tickets_left -= count - extra;
+            let counts = [(own, count - extra), (public, extra)].into_iter().filter(|(_, count)| *count > 0);
             tickets = Vec::from_iter(
                 counts.map(|(price, count)| api::TicketCount { ticket_type: price.ticket_type.clone(), count }),
             );
@@ -52,7 +50,7 @@ pub async fn read(cx: &Context, sale: &Sale, choice: &Choice) -> Result<(Selecti
         lines.push(api::HoldLine { line, tickets });
     }
     // Without the script, the buyer saw only the prices of single tickets.
-    let shown = crate::total::shown(cx).or(shown);
+    let shown = total::shown(cx).or(shown);
     let selection = Selection {
         event_id: sale.event.event_id,
         lines,
@@ -82,7 +80,7 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
                 standing_areas(&sale.offer).find_map(|(category, area)| (area.section == section).then_some(category))
             }
             Area::Wheelchair(_) if choice.count() > 1 + COMPANIONS_MAX => {
-                return Err(Error::Invalid(cx.t("seats.too_many_companions").to_owned()));
+                return Err(cx.invalid("seats.too_many_companions"));
             }
             Area::Wheelchair(None) => {
                 let mut categories = (0..).zip(&sale.offer.categories);
@@ -118,12 +116,12 @@ async fn ticket_type(cx: &Context, sale: &Sale, category: Option<u32>) -> Result
     if !offer.takes_codes {
         return Ok(None);
     }
-    let list = cx.cached(api::GetPriceListRequest { event_id }, 5).await?;
+    let list = cx.cached(api::GetPriceListRequest { event_id }, TtlSecs(5)).await?;
     let code = cx.value("code");
     let prices = list.categories.get(index).filter(|_| !code.is_empty());
     // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
     for (tries, price) in (1..).zip(prices.map_or(&[][..], |category| &category.prices)) {
-        crate::sign_in::limit_client(cx, &CODE_QUOTES, 0, 1)?;
+        sign_in::limit_client(cx, &CODE_QUOTES, sign_in::WHOLE_SHOP, 1)?;
         let tickets = Some(api::TicketCount { ticket_type: price.ticket_type.clone(), count: 1 });
         let request = api::QuoteTicketsRequest {
             event_id,
@@ -135,14 +133,14 @@ async fn ticket_type(cx: &Context, sale: &Sale, category: Option<u32>) -> Result
         match cx.call(request).await {
             Ok(_) => {
                 // The running total asks again after every change, which must not lock out a valid code.
-                cx.refund_limit(&CODE_QUOTES, &crate::sign_in::client(cx, 0), tries);
+                cx.refund_limit(&CODE_QUOTES, &sign_in::client(cx, sign_in::WHOLE_SHOP), tries);
                 return Ok(Some(price.ticket_type.clone()));
             }
             Err(refusal) if refusal.reason.starts_with("TICKET_TYPE_") => {}
             Err(refusal) => return Err(refusal.into()),
         }
     }
-    Err(Error::Invalid(cx.t("seats.code_required").to_owned()))
+    Err(cx.invalid("seats.code_required"))
 }
 
 /// Lists each category's highest price for one ticket, and the fee per order that it includes.
@@ -156,15 +154,8 @@ pub(crate) fn shown_prices(offer: &api::SaleOffer) -> String {
 
 /// Adds up `parts` at the prices that `shown_prices` encoded, counting the order fee once.
 fn shown_total(prices: &str, parts: &[Part]) -> Option<i64> {
-    let (mut total, mut order_fees) = (0_i64, 0);
-    for part in parts {
-        let entry = prices.split(',').nth(part.category? as usize)?;
-        let (price, fees) = entry.split_once(':')?;
-        let (price, fees): (i64, i64) = (price.parse().ok()?, fees.parse().ok()?);
-        total = total.checked_add(price.checked_sub(fees)?.checked_mul(part.count.into())?)?;
-        order_fees = fees.max(order_fees);
-    }
-    total.checked_add(order_fees)
+    let shown = parts.iter().map(|part| Some((prices.split(',').nth(part.category? as usize)?, part.count)));
+    total::sum_shown_prices(&shown.collect::<Option<Vec<_>>>()?)
 }
 
 #[cfg(test)]

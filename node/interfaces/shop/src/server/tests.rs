@@ -8,7 +8,7 @@ use super::*;
 
 static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
     let mut routes = Routes::default();
-    routes.public("/", 600, form);
+    routes.public("/", TtlSecs(600), form);
     routes.get("/form", form);
     routes.get("/page/{token}", page);
     routes.get("/stuck", |_| std::future::pending::<Reply>());

@@ -1,11 +1,12 @@
 //! Form controls. They take their values from the request, so a form that is shown again keeps its input.
 
+use std::ops::RangeInclusive;
+
 use maud::{Markup, Render, html};
 
 use super::icons::icon;
 use crate::context::Context;
 
-/// A text input with its label, hint and error.
 #[derive(Default)]
 pub struct Field {
     name: String,
@@ -31,6 +32,10 @@ impl Field {
             value: cx.has(name).then(|| cx.value(name).into()),
             ..Field::default()
         }
+    }
+
+    pub fn email(cx: &Context, label: &str) -> Field {
+        Field::new(cx, "email", label).kind("email").autocomplete("email").max(254)
     }
 
     /// Sets the value to show if the request has none.
@@ -106,7 +111,6 @@ impl Render for Field {
     }
 }
 
-/// Renders a menu of values and their labels.
 pub fn select(cx: &Context, name: &str, label: &str, options: &[(String, String)], default: &str) -> Markup {
     let chosen = if cx.has(name) { cx.value(name) } else { default };
     html! {
@@ -120,12 +124,12 @@ pub fn select(cx: &Context, name: &str, label: &str, options: &[(String, String)
 }
 
 /// Renders a number between a minus and a plus button. Only screen readers get the label.
-pub(crate) fn stepper(cx: &Context, name: &str, label: &str, default: u32, min: u32, max: u32) -> Markup {
+pub(crate) fn stepper(cx: &Context, name: &str, label: &str, default: u32, range: RangeInclusive<u32>) -> Markup {
     let value = cx.number(name).unwrap_or(default);
     html! {
         span.stepper {
             button.js-only type="button" data-step="-1" tabindex="-1" aria-label=(cx.t("core.fewer")) { (icon("minus")) }
-            input type="number" inputmode="numeric" name=(name) value=(value) min=(min) max=(max) aria-label=(label);
+            input type="number" inputmode="numeric" name=(name) value=(value) min=(range.start()) max=(range.end()) aria-label=(label);
             button.js-only type="button" data-step="1" tabindex="-1" aria-label=(cx.t("core.more")) { (icon("plus")) }
         }
     }
@@ -136,7 +140,6 @@ pub(crate) fn checkbox(cx: &Context, name: &str, label: &str) -> Markup {
     html! { label.check { input type="checkbox" name=(name) value="1" checked[cx.value(name) == "1"]; span { (label) } } }
 }
 
-/// Renders a card with a `radio` or `checkbox` input.
 pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, body: Markup) -> Markup {
     html! { label.choice { input type=(kind) name=(name) value=(value) checked[is_checked]; (body) } }
 }

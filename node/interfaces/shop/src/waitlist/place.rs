@@ -12,7 +12,7 @@ const PURPOSE: &str = "waiting list";
 
 pub fn path(cx: &Context, event_id: u64, hold_id: &[u8]) -> String {
     let hold: [u8; 16] = hold_id.try_into().unwrap_or_default();
-    format!("/w/{}", cx.seal(PURPOSE, &(event_id, hold), u64::MAX))
+    format!("/w/{}", cx.seal(PURPOSE, &(event_id, hold)))
 }
 
 pub async fn page(cx: Context) -> Reply {
@@ -50,16 +50,15 @@ pub async fn page(cx: Context) -> Reply {
     };
     let body = html! {
         (ui::event_header(&cx, &event))
-        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (ui::error_notice(error.as_deref()))
         (resale)
         section.card { h1 { (title) } (body) }
-        p { a.button.quiet href=(cx.url(format!("/e/{event_id}"))) { (ui::icon("left")) (cx.t("queue.back")) } }
+        (ui::back_link(&cx.event_url(event_id), cx.t("queue.back")))
     };
     let page = Page::new(&cx, format!("{title} · {}", cx.title(&event))).event(event_id).narrow();
-    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
+    page.rejected_if(error.is_some()).show(body).await
 }
 
-/// Carries out the form's step, and returns the next page.
 async fn submit(
     cx: &Context,
     sale: &Sale,
@@ -91,7 +90,7 @@ fn waiting(cx: &Context, sale: &Sale, place: &api::GetWaitlistPlaceResponse) -> 
         @if cx.has("done") { (ui::notice(Tone::Info, cx.t("waitlist.changed"))) }
         p.muted { (cx.tf("waitlist.position", &[("n", &(place.parties_ahead + 1))])) }
         (cx.form(cx.path(), html! {
-            div.row.between { b { (cx.t("queue.party")) } (ui::stepper(cx, "party", cx.t("queue.party"), place.party_size, 1, party_max(sale))) }
+            div.row.between { b { (cx.t("queue.party")) } (ui::stepper(cx, "party", cx.t("queue.party"), place.party_size, 1..=party_max(sale))) }
             button.button.wide id="change" name="step" value="change" { (cx.t("waitlist.change")) }
             button.button.wide id="leave" name="step" value="leave" formnovalidate { (cx.t("waitlist.leave")) }
         }))
@@ -102,7 +101,7 @@ fn reserved(cx: &Context, sale: &Sale, hold: &api::GetHoldResponse) -> Markup {
     let seats = hold.tickets.iter().map(|ticket| sale.seat_name(cx, ticket));
     let total = sale.money(cx, hold.price.as_ref().map_or(0, |price| price.total));
     html! {
-        p { (cx.tf("waitlist.until", &[("time", &cx.date_time(hold.deadline_ms, &sale.event.time_zone))])) }
+        p { (cx.tf_time("waitlist.until", hold.deadline_ms, &sale.event.time_zone)) }
         ul.list { @for seat in seats { li { (ui::icon("ticket")) span.grow { (seat) } } } }
         (cx.form(cx.path(), html! {
             button.button.primary.wide id="buy" name="step" value="buy" { (cx.tf("waitlist.buy", &[("amount", &total)])) }

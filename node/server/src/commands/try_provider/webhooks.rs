@@ -1,7 +1,7 @@
 //! Observes a provider's webhooks: by receiving them in place of a node, or in the metrics of running nodes.
 
 use std::net::TcpListener;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix_web::http::StatusCode;
@@ -93,7 +93,7 @@ impl Receiver {
     pub(crate) fn has_accepted(&self, payment: PaymentId) -> anyhow::Result<bool> {
         match self {
             Self::Listener(inbox) => {
-                let state = inbox.state();
+                let state = lock(&inbox.state);
                 if let Some(error) = &state.rejection {
                     bail!("a webhook was rejected: {error}. {ADVICE}");
                 }
@@ -109,19 +109,13 @@ impl Receiver {
     }
 }
 
-impl Inbox {
-    fn state(&self) -> MutexGuard<'_, InboxState> {
-        lock(&self.state)
-    }
-}
-
 async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpResponse {
     let headers = request.headers().iter();
     let headers = headers.filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.to_owned())));
     let message = Message { headers: headers.collect(), body: body.into() };
-    // `Stands` carries a payment's current status. The `receipt` is the HTTP status and body that the provider expects.
+    // The `receipt` is the HTTP status and body that the provider expects.
     let (payment, (status, text)) = match inbox.client.parse_webhook(message).await {
-        Ok((WebhookEvent::Stands(state), receipt)) => (state.payment.parse().ok(), receipt),
+        Ok((WebhookEvent::Status(state), receipt)) => (state.payment.parse().ok(), receipt),
         Ok((WebhookEvent::Approved(payment), receipt)) => (Some(payment), receipt),
         Ok((WebhookEvent::Nothing, receipt)) => (None, receipt),
         Err(error @ (Failure::Unknown(_) | Failure::Limited(_))) => {
@@ -129,7 +123,7 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
             return HttpResponse::ServiceUnavailable().finish();
         }
         Err(error) => {
-            inbox.state().rejection = Some(error);
+            lock(&inbox.state).rejection = Some(error);
             return HttpResponse::Unauthorized().finish();
         }
     };
@@ -138,7 +132,7 @@ async fn receive(request: HttpRequest, inbox: Data<Inbox>, body: Bytes) -> HttpR
     if payment.is_some_and(|it: PaymentId| it.event != 0) {
         return HttpResponse::ServiceUnavailable().finish();
     }
-    let mut state = inbox.state();
+    let mut state = lock(&inbox.state);
     state.payment = state.payment.max(payment);
     HttpResponse::build(StatusCode::from_u16(status).unwrap_or(StatusCode::OK)).body(text)
 }
@@ -151,8 +145,7 @@ fn counts(urls: &[String]) -> anyhow::Result<Counts> {
     let mut metrics = String::new();
     for url in urls {
         let url = format!("{}/metrics", url.trim_end_matches('/'));
-        let response = agent.get(&url).call();
-        let mut response = response.with_context(|| format!("cannot read {url}"))?;
+        let mut response = agent.get(&url).call().with_context(|| format!("cannot read {url}"))?;
         if response.status() == 401
             && let Ok(key) = std::env::var("ONSALE_KEY")
         {
@@ -165,8 +158,7 @@ fn counts(urls: &[String]) -> anyhow::Result<Counts> {
     let samples = metrics.lines().filter(|it| it.starts_with("onsale_provider_webhooks_total{"));
     let [accepted, rejected] = ["\"accepted\"", "\"rejected\""].map(|outcome| {
         let lines = samples.clone().filter(|it| it.contains(outcome));
-        let values = lines.filter_map(|it| it.rsplit(' ').next()?.parse::<u64>().ok());
-        values.sum::<u64>()
+        lines.filter_map(|it| it.rsplit(' ').next()?.parse::<u64>().ok()).sum::<u64>()
     });
     Ok(Counts { accepted, rejected })
 }

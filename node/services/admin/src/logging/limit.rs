@@ -4,7 +4,7 @@
 //! and reported periodically.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_engine::throttle::Throttle;
@@ -57,7 +57,7 @@ impl<S: Subscriber> Layer<S> for Limit {
             return true;
         }
         let now = Instant::now();
-        let mut sites = self.call_sites.lock();
+        let mut sites = lock(&self.call_sites.sites);
         let site =
             sites.entry(metadata.callsite()).or_insert_with(|| CallSite { metadata, throttle: Throttle::new(now) });
         site.throttle.admits(self.lines_per_s, now)
@@ -65,16 +65,9 @@ impl<S: Subscriber> Layer<S> for Limit {
 }
 
 impl CallSites {
-    fn lock(&self) -> MutexGuard<'_, HashMap<Identifier, CallSite>> {
-        lock(&self.sites)
-    }
-
     fn take_dropped(&self) -> Vec<(&'static Metadata<'static>, u64)> {
-        let mut sites = self.lock();
-        let counts = sites.values_mut().map(|site| {
-            let dropped = site.throttle.take_left_out();
-            (site.metadata, dropped)
-        });
+        let mut sites = lock(&self.sites);
+        let counts = sites.values_mut().map(|site| (site.metadata, site.throttle.take_suppressed()));
         counts.filter(|(_, dropped)| *dropped > 0).collect()
     }
 }

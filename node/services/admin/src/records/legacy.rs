@@ -54,7 +54,6 @@ impl RecordQuery for ListHalls {
     }
 }
 
-/// Converts those of the sessions that belong to `owner`.
 pub(crate) fn sessions<'a>(owner: &str, tills: impl IntoIterator<Item = &'a Till>) -> Vec<Arc<Session>> {
     // Nodes write both kinds of ID with `id_text`.
     let id = |text: &str| requests::id("id", text).unwrap_or_else(|_| onsale_core::digest::hash_key(text));
@@ -85,13 +84,12 @@ pub(crate) fn sessions<'a>(owner: &str, tills: impl IntoIterator<Item = &'a Till
     own.map(session).map(Arc::new).collect()
 }
 
-/// Converts those of the map's halls that belong to `owner`.
 pub(crate) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall>) -> Vec<Hall> {
     let own = halls.into_iter().filter(|hall| hall.organiser == owner);
     own.map(|put| Hall { is_adopted: true, ..hall_from_proto(put) }).collect()
 }
 
-/// Splits the message into two that merge into the original again.
+/// Splits a hall into a small summary and its large content. Merging the two protobuf messages restores it.
 pub fn hall_from_proto(put: &PutHall) -> Hall {
     let summary = PutHall { plan: Bytes::new(), document: Bytes::new(), ..put.clone() };
     let content = PutHall { plan: put.plan.clone(), document: put.document.clone(), ..PutHall::default() };

@@ -1,4 +1,5 @@
-//! Writes the emails to the owners about a changed destination, for the mail servers from before the change.
+//! Writes the emails that notify an organiser's owners of a changed destination. They go through the mail servers that
+//! were in use before the change. The empty organiser name stands for the platform.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +7,7 @@ use onsale_auth::role::Right;
 use onsale_auth::username;
 use onsale_log::v1::OwnerEmail;
 
-use super::{DestinationChange, MAIL_SERVER, RECOVERY_FILE, Requester};
+use super::{ChangedValue, DestinationChange, MAIL_SERVER, RECOVERY_FILE, Requester};
 use crate::LocalNode;
 use crate::accounts::{member, roles_of};
 
@@ -24,13 +25,13 @@ impl LocalNode {
         }
         let mut deliveries = Vec::new();
         for (to, (language, organiser)) in recipients {
-            let server = |name: &str| dispatcher.staff_server(name);
             let has_own = dispatcher.stored_server(organiser).is_some_and(|it| !it.organiser.is_empty());
-            let routes = match (server(organiser), has_own.then(|| server("")).flatten()) {
+            let own = dispatcher.staff_server(organiser);
+            let shared = if has_own { dispatcher.staff_server("") } else { None };
+            // Each route is a list of servers to try for one email.
+            let routes = match (own, shared) {
                 // The same person may control the old server too, but not the platform's.
-                (Some(own), Some(shared)) if change.kind == MAIL_SERVER => {
-                    vec![vec![own], vec![shared]]
-                }
+                (Some(own), Some(shared)) if change.kind == MAIL_SERVER => vec![vec![own], vec![shared]],
                 (own, shared) => vec![own.into_iter().chain(shared).collect()],
             };
             // Without any server, the audit log is the only record.
@@ -48,7 +49,7 @@ impl LocalNode {
 
     fn owner_email(&self, by: &Requester, change: &DestinationChange, tag: String) -> OwnerEmail {
         let language = self.dispatcher().resources().languages.find(&tag);
-        let sentences = change.values.iter().map(|[name, old, new]| {
+        let sentences = change.values.iter().map(|ChangedValue { name, old, new }| {
             let label = format!("destination_value.{name}");
             let name = if language.has(&label) { language.text(&label) } else { name.as_str() };
             let phrase = match (old.as_str(), new.as_str()) {

@@ -27,11 +27,11 @@ use crate::staff_email::StaffEmail;
 /// The pause after each failed attempt. The last one repeats.
 const PAUSES_S: [u64; 6] = [5, 30, 300, 900, 3_600, PAUSE_S_MAX];
 const PAUSE_S_MAX: u64 = 14_400;
-/// These take three days.
+/// With these pauses, the attempts span three days.
 const ATTEMPTS_MAX: u32 = 24;
 /// After this time, a change whose outcome nobody has reported may have been made.
 const UNDECIDED_MS: u64 = 60_000;
-/// How long sent emails are remembered, so that one request for many dates of a series is reported once.
+/// How long sent emails are remembered, so that one request for many events of a series is reported once.
 const REMEMBERED_S: u64 = 600;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const CONCURRENCY: usize = 16;

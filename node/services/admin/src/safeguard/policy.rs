@@ -1,4 +1,5 @@
-//! Finds the destinations that a command to an event replaces: those of its policy, and the holders of its accounts.
+//! Works out which destinations a command to an event would change: the bank account, partners' shares and
+//! notifications in its policy, or the holder of one of its accounts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,25 +30,30 @@ use crate::LocalNode;
 const QUICK_SEARCH_EVENTS: usize = 20;
 const QUICK_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A partner's role, its ID, its share in millionths, and its amount for each ticket.
-type Share = (&'static str, u32, u32, i64);
+/// What a partner earns.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Share {
+    role: &'static str,
+    id: u32,
+    ppm: u32,
+    per_ticket: i64,
+}
 
 /// Those whom a policy pays.
 #[derive(Default, PartialEq)]
 struct Payees {
     account: Option<Arc<BankAccount>>,
-    /// What each partner earns. Referral codes are secret, and therefore omitted.
     shares: BTreeSet<Share>,
     /// Each referrer's share with its code, which must never be logged.
     codes: BTreeSet<(Share, String)>,
-    /// The default email is off. An event adopts this under the same conditions as a share.
+    /// Whether the default email is turned off, which is guarded like a new share.
     is_silent: bool,
 }
 
 impl Payees {
     fn of(policy: &Policy) -> Payees {
-        let share = |kind: &'static str, PartnerId(id): PartnerId, ppm: u32, per_ticket: i64| {
-            (ppm != 0 || per_ticket != 0).then_some((kind, id, ppm, per_ticket))
+        let share = |role: &'static str, PartnerId(id): PartnerId, ppm: u32, per_ticket: i64| {
+            (ppm != 0 || per_ticket != 0).then_some(Share { role, id, ppm, per_ticket })
         };
         let sellers = policy.sellers.iter().map(|it| share("seller", it.partner, it.share_ppm, it.per_ticket));
         let referrals = policy.referrals.iter().map(|it| share("referrer", it.partner, it.share_ppm, 0));
@@ -75,11 +81,11 @@ impl Payees {
 }
 
 fn describe_share(share: Share, name: Option<&str>, currency: Option<&onsale_prices::Currency>) -> String {
-    let (kind, id, ppm, per_ticket) = share;
+    let Share { role, id, ppm, per_ticket } = share;
     let percent = f64::from(ppm) / 10_000.0;
     let text = match name {
-        Some(name) => format!("{name} ({kind} {id}): {percent}%"),
-        None => format!("{kind} {id}: {percent}%"),
+        Some(name) => format!("{name} ({role} {id}): {percent}%"),
+        None => format!("{role} {id}: {percent}%"),
     };
     match currency {
         _ if per_ticket == 0 => text,
@@ -89,7 +95,7 @@ fn describe_share(share: Share, name: Option<&str>, currency: Option<&onsale_pri
 }
 
 /// Returns the share of each section that a partner earns as a supplier.
-fn supplied(policy: &Policy, partner: PartnerId) -> BTreeMap<u16, u64> {
+fn shares_by_section(policy: &Policy, partner: PartnerId) -> BTreeMap<u16, u64> {
     let mut shares = BTreeMap::new();
     for supplier in policy.suppliers.iter().filter(|it| it.partner == partner) {
         for section in set_of(supplier.sections.iter().copied()) {
@@ -104,11 +110,11 @@ fn supplied(policy: &Policy, partner: PartnerId) -> BTreeMap<u16, u64> {
 fn widened_sections(old: &Policy, new: &Policy, moves: Option<&TicketMoves>) -> BTreeSet<u16> {
     let mut widened = BTreeSet::new();
     for supplier in &old.suppliers {
-        let before = supplied(old, supplier.partner);
+        let before = shares_by_section(old, supplier.partner);
         let earned = |section: u16| before.get(&section).copied().unwrap_or(0);
-        for (section, share) in supplied(new, supplier.partner) {
+        for (section, share) in shares_by_section(new, supplier.partner) {
             let pairs = moves.into_iter().flat_map(|it| &it.sections);
-            let inherited = pairs.filter(|it| *it.1 == section).map(|it| earned(*it.0)).min();
+            let inherited = pairs.filter(|(_, to)| **to == section).map(|(from, _)| earned(*from)).min();
             if share > earned(section).max(inherited.unwrap_or(0)) {
                 widened.insert(section);
             }
@@ -131,7 +137,7 @@ impl LocalNode {
     /// Returns `None` at once for a command that cannot change a destination.
     pub(crate) fn destination_in_command<'a>(
         &'a self,
-        event_id: u64,
+        event_id: SaleId,
         command: &'a Service,
     ) -> Option<BoxFuture<'a, Answer<DestinationChange>>> {
         let policy = match command {
@@ -151,8 +157,8 @@ impl LocalNode {
         Some(self.policy_destination(event_id, policy, moves).boxed())
     }
 
-    /// Refuses early what setting this policy would refuse, so that a request of several steps changes nothing.
-    pub fn check_destinations<'a>(&'a self, event_id: u64, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
+    /// Checks in advance that the caller may set this policy, so that a request does not fail halfway.
+    pub fn check_destinations<'a>(&'a self, event_id: SaleId, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
             if let Err(problem) = self.require_owner()
                 && self.policy_destination(event_id, policy, None).boxed().await?.is_guarded()
@@ -164,11 +170,11 @@ impl LocalNode {
     }
 
     /// Does the same for a new event that will get the policy of this one.
-    pub fn check_copied_destinations<'a>(&'a self, event_id: u64, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
+    pub fn check_copied_destinations<'a>(&'a self, event_id: SaleId, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
             let organiser = self.event_entry(event_id)?.organiser;
             if let Err(problem) = self.require_owner()
-                && !self.is_in_use(&organiser, Payees::of(policy), None).boxed().await?
+                && !self.is_already_paid(&organiser, Payees::of(policy), None).boxed().await?
             {
                 return Err(problem.into());
             }
@@ -176,7 +182,7 @@ impl LocalNode {
         })
     }
 
-    async fn holder_destination(&self, event_id: u64, new: &Holding) -> Answer<DestinationChange> {
+    async fn holder_destination(&self, event_id: SaleId, new: &Holding) -> Answer<DestinationChange> {
         let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
         let old = holder(&holders, |it| it.provider == new.provider && it.iban == new.iban);
         let account = if new.iban.is_empty() { new.provider.as_str() } else { &new.iban };
@@ -190,7 +196,7 @@ impl LocalNode {
 
     async fn policy_destination(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         new: &Policy,
         moves: Option<&TicketMoves>,
     ) -> Answer<DestinationChange> {
@@ -202,35 +208,15 @@ impl LocalNode {
             })
             .await?;
         let widened = widened_sections(&old, new, moves);
-        let mut sections = [String::new(), String::new()];
-        if !widened.is_empty() {
-            let replica = self.replica(event_id)?;
-            let plan = self.seat_names(&replica).await?;
-            // A section that this command adds is not in the plan yet.
-            let name = |index: &u16| match plan.sections.get(usize::from(*index)) {
-                Some(section) => section.name.clone(),
-                None => format!("#{index}"),
-            };
-            sections = [&*old, new].map(|policy| {
-                let lists = policy.suppliers.iter().map(|it| {
-                    let names = Vec::from_iter(it.sections.iter().map(name)).join(", ");
-                    let percent = f64::from(it.share_ppm) / 10_000.0;
-                    format!("supplier {}: {percent}% of {names}", it.partner.0)
-                });
-                Vec::from_iter(lists).join(" / ")
-            });
-            // Two sections can have one name, and equal values would not be guarded.
-            if sections[0] == sections[1] {
-                sections[1] += " (other sections)";
-            }
-        }
+        let [old_sections, new_sections] =
+            if widened.is_empty() { Default::default() } else { self.describe_suppliers(event_id, &old, new).await? };
         let (before, after) = (Payees::of(&old), Payees::of(new));
         let (removed, added) = (before.without(&after), after.without(&before));
         let [from, to] = [before.account, after.account].map(Option::unwrap_or_default);
         let (map, organiser) = (self.map(), self.event_entry(event_id)?.organiser);
         let shares = |payees: &Payees| {
             let texts = payees.shares.iter().map(|&share| {
-                let partner = map.partners.get(&share.1);
+                let partner = map.partners.get(&share.id);
                 let known = partner.filter(|it| map.sellers.is_known_to(&organiser, it.id));
                 describe_share(share, known.map(|it| it.name.as_str()), currency.as_ref())
             });
@@ -243,10 +229,11 @@ impl LocalNode {
             .value("bic", &from.bic, &to.bic)
             .value("bank_name", &from.bank_name, &to.bank_name)
             .value("partner_shares", shares(&removed), shares(&added))
-            .value("supplier_sections", &sections[0], &sections[1])
+            .value("supplier_sections", old_sections, new_sections)
             .secret("referral_code", removed.codes != added.codes)
             .value("notifications", notifications(&old), notifications(new));
-        // Naming any destination turns the default email off too.
+
+        // Decide whether the change is routine. Naming any destination turns the default email off too.
         let [had_email, has_email] =
             [&*old, new].map(|it| !it.is_silent && self.dispatcher().sends_email(&change.organiser, &it.destinations));
         let diverts =
@@ -260,17 +247,41 @@ impl LocalNode {
         change.is_notable = diverts && Requester::current().is_some_and(|it| it.is_temporary);
         change.is_routine = only_adds
             && (phase == Phase::Announced || !diverts)
-            && self.is_in_use(&change.organiser, added, Some(event_id)).await?;
+            && self.is_already_paid(&change.organiser, added, Some(event_id)).await?;
         Ok(change)
     }
 
+    /// Describes the suppliers' sections in both policies. The two texts always differ.
+    async fn describe_suppliers(&self, event_id: SaleId, old: &Policy, new: &Policy) -> Answer<[String; 2]> {
+        let replica = self.replica(event_id)?;
+        let plan = self.seat_names(&replica).await?;
+        // A section that this command adds is not in the plan yet.
+        let name = |index: &u16| match plan.sections.get(usize::from(*index)) {
+            Some(section) => section.name.clone(),
+            None => format!("#{index}"),
+        };
+        let [before, mut after] = [old, new].map(|policy| {
+            let lists = policy.suppliers.iter().map(|it| {
+                let names = Vec::from_iter(it.sections.iter().map(name)).join(", ");
+                let percent = f64::from(it.share_ppm) / 10_000.0;
+                format!("supplier {}: {percent}% of {names}", it.partner.0)
+            });
+            Vec::from_iter(lists).join(" / ")
+        });
+        // Two sections can have one name, and equal values would not be guarded.
+        if before == after {
+            after += " (other sections)";
+        }
+        Ok([before, after])
+    }
+
     /// Returns whether the organiser's other events already pay all these payees.
-    async fn is_in_use(&self, organiser: &str, payees: Payees, except: Option<u64>) -> Answer<bool> {
+    async fn is_already_paid(&self, organiser: &str, payees: Payees, except: Option<SaleId>) -> Answer<bool> {
         if payees == Payees::default() {
             return Ok(true);
         }
         let mut events = events_by_organiser(&self.map()).remove(organiser).unwrap_or_default();
-        events.retain(|it| Some(it.0) != except);
+        events.retain(|it| Some(*it) != except);
         events.reverse(); // Newest first.
         if Requester::current().is_some_and(|it| it.is_temporary) {
             return self.find_payees(organiser, payees, events).await;
@@ -309,7 +320,8 @@ mod tests {
     #[test]
     fn share_names_its_partner_and_currency() {
         let pounds = onsale_prices::Currency::from_code("GBP");
-        let text = super::describe_share(("seller", 7, 125_000, 150), Some("Kiosk"), pounds.as_ref());
+        let share = super::Share { role: "seller", id: 7, ppm: 125_000, per_ticket: 150 };
+        let text = super::describe_share(share, Some("Kiosk"), pounds.as_ref());
         assert_eq!(text, "Kiosk (seller 7): 12.5% + 1.50 GBP per ticket");
     }
 }

@@ -1,5 +1,6 @@
 //! Finds the destinations that a change to the cluster map replaces.
 
+use onsale_core::ids::SaleId;
 use onsale_engine::providers::stored;
 use onsale_engine::providers::stored::Field;
 use onsale_engine::routing::Router as _;
@@ -21,7 +22,7 @@ impl LocalNode {
                 DestinationChange::new("reply_address", &new.organiser).value("reply_address", old, &new.email)
             }
             Change::BindPaymentAccounts(new) => {
-                let mut change = self.event_destination(new.sale_id).ok()?;
+                let mut change = self.event_destination(SaleId(new.sale_id)).ok()?;
                 let defaults = self.providers().defaults(&map, &change.organiser);
                 let old = map.payment_bindings.get(&new.sale_id).cloned().unwrap_or_default();
                 let [before, after] = [&old, &new.names]
@@ -30,7 +31,7 @@ impl LocalNode {
                 change.value("payment_accounts", before, after)
             }
             Change::DescribeSale(new) => {
-                let mut change = self.event_destination(new.sale_id).ok()?;
+                let mut change = self.event_destination(SaleId(new.sale_id)).ok()?;
                 let old = change.organiser.clone();
                 change.successor = Some(new.organiser.clone());
                 change.value("organiser", old, &new.organiser)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use onsale_core::ids::SaleId;
 use onsale_sheets::mapping::Proposal;
 use onsale_sheets::{Row, Table};
 use onsale_units::{Message, message};
@@ -76,7 +77,7 @@ pub struct ImportField {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ImportPerformance {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// The start by the venue's clocks, without an offset.
     pub starts_at_local: Option<String>,
@@ -129,12 +130,10 @@ impl ImportReport {
         if let Some(encoding) = table.sheet.legacy_encoding
             && let Some(cell) = table.sheet.cells.iter().rfind(|cell| !cell.text.is_ascii())
         {
-            let note = message!("import.encoding", encoding, cell.text);
-            report.notes.push(note);
+            report.notes.push(message!("import.encoding", encoding, cell.text));
         }
         if report.sheets.len() > 1 {
-            let note = message!("import.sheet_only", report.sheet);
-            report.notes.push(note);
+            report.notes.push(message!("import.sheet_only", report.sheet));
         }
         if report.rows == 0 {
             report.add_file_error(message!("import.no_rows"));
@@ -149,7 +148,6 @@ impl ImportReport {
         }
     }
 
-    /// Adds an error about the whole file.
     pub fn add_file_error(&mut self, message: Message) {
         self.add_row_error(0, ("", message));
     }
@@ -158,7 +156,7 @@ impl ImportReport {
         self.failed.contains(&0)
     }
 
-    /// Lists a value among those of its column that need one of the `meanings`.
+    /// Records a cell's text and its meaning, so that the user can map the column's values to one of the `meanings`.
     pub fn observe(&mut self, column: u32, text: &str, meaning: Option<&str>, meanings: impl FnOnce() -> Vec<String>) {
         if let Some(column) = self.mapping.columns.iter_mut().find(|it| it.number == column) {
             if column.meanings.is_empty() {
@@ -168,7 +166,6 @@ impl ImportReport {
         }
     }
 
-    /// Counts these rows as skipped, and adds a note with the reason.
     pub fn skip_rows(&mut self, message_id: &str, rows: &[u32]) {
         self.skipped += rows.len();
         self.note_rows(message_id, rows);
@@ -190,7 +187,6 @@ impl ImportReport {
         self
     }
 
-    /// Refuses to import a file that has errors.
     pub fn must_be_clean(&self) -> Result<(), Problem> {
         let Some(ImportError { row, message, .. }) = self.errors.first() else {
             return Ok(());

@@ -40,6 +40,17 @@ struct PeriodSums {
     paid: i64,
 }
 
+/// Identifies a line of the settlement. The order of the fields is that of the lines.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LineKey<'a> {
+    currency: [u8; 3],
+    /// False for parties, which therefore come first.
+    is_internal: bool,
+    account: Account,
+    /// The organiser that owns or holds the account.
+    organiser: Option<&'a str>,
+}
+
 /// What an organiser is owed and holds, in one currency.
 #[derive(Default)]
 struct OrganiserSums {
@@ -58,7 +69,8 @@ pub struct SettledAccounts {
 }
 
 impl Parties {
-    pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> SettledAccounts {
+    /// Adds up the postings until the end of the period.
+    fn sum_postings(&self, ledger: &Ledger, period_ms: Range<u64>) -> BTreeMap<LineKey<'_>, PeriodSums> {
         // The organiser also holds the cash of its clerks, so both are settled as one account.
         let has_clerks = self.partners.get(&HOUSE_BOX_OFFICE.0).is_some_and(|name| name == HOUSE_BOX_OFFICE_NAME);
         let holders = self.custodian_holders(ledger, period_ms.end);
@@ -78,8 +90,7 @@ impl Parties {
                     Account::Partner { partner } => self.agents.get(&partner).map(String::as_str),
                     _ => account.custodian().and_then(|at| *holders.get(at as usize)?),
                 };
-                // Within a currency, parties sort first.
-                let key = (leg.currency, !is_party(account), account, organiser);
+                let key = LineKey { currency: leg.currency, is_internal: !is_party(account), account, organiser };
                 let sums = owed.entry(key).or_default();
                 if account == Account::Organiser && is_payout(posting) {
                     sums.paid = sums.paid.wrapping_add(leg.amount);
@@ -94,9 +105,13 @@ impl Parties {
                 *sum = sum.wrapping_sub(leg.amount);
             }
         }
+        owed
+    }
+
+    pub fn settle(&self, ledger: &Ledger, period_ms: Range<u64>) -> SettledAccounts {
         let (mut accounts, mut parties) = (Vec::new(), Vec::new());
         let mut payouts: BTreeMap<_, OrganiserSums> = BTreeMap::new();
-        for ((currency, _, account, organiser), sums) in owed {
+        for (LineKey { currency, account, organiser, .. }, sums) in self.sum_postings(ledger, period_ms) {
             let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
             let owed = columns.into_iter().fold(0, i64::wrapping_add);
             if let Some(organiser) = organiser {
@@ -148,7 +163,7 @@ impl Parties {
         SettledAccounts { accounts, parties, payouts: payouts.collect() }
     }
 
-    /// Returns the organiser that holds each of the ledger's custodians, or `None` for the platform.
+    /// Returns the organiser that owns each custodian (a place that holds money), or `None` for the platform.
     fn custodian_holders(&self, ledger: &Ledger, end_ms: u64) -> Vec<Option<&str>> {
         let is_recorded = end_ms > self.holders.closed_ms;
         let holders = ledger.custodians().iter().map(|&custodian| {
@@ -184,9 +199,7 @@ fn account_title(ledger: &Ledger, account: Account, partners: &BTreeMap<u32, Str
         Some(Custodian::Provider(provider) | Custodian::ProviderPart { provider, .. }) => provider,
         Some(Custodian::OwnFunds(_)) => return "Organiser's own funds".into(),
         Some(Custodian::FormerOrganiser(_)) => return "Paid to a former organiser".into(),
-        Some(Custodian::GiftCardCover) => {
-            return "Gift card money credited to the organiser".into();
-        }
+        Some(Custodian::GiftCardCover) => return "Gift card money credited to the organiser".into(),
         Some(Custodian::AgentPayments(_)) => return "Received from an agent".into(),
         None => Default::default(),
     };

@@ -20,6 +20,7 @@ use crate::responses::PartnerAmounts;
 pub struct PartnerSums {
     period_ms: Range<u64>,
     extent: Option<Extent>,
+    /// The number of the next order and posting to read.
     next: u32,
     sellers: Vec<Seller>,
     sums: BTreeMap<(PartnerId, Currency), StatementAmounts>,
@@ -42,6 +43,7 @@ impl PartnerSums {
     /// Reads up to `count` more orders and postings. Returns whether that was all.
     pub fn step(&mut self, sale: &Sale, count: u32) -> bool {
         let epoch = sale.feed_end().epoch;
+        // The sums start again if the sale's epoch has changed since the first step.
         if self.extent.is_none_or(|it| it.epoch != epoch) {
             *self = PartnerSums::new(self.period_ms.clone());
             self.sellers.clone_from(&sale.policy().sellers);
@@ -125,7 +127,6 @@ pub fn line(sellers: &[Seller], partner: PartnerId, currency: Currency, mut sums
     }
 }
 
-/// Adds up lines by currency.
 pub fn totals(lines: &[StatementLine]) -> Vec<StatementAmounts> {
     let mut totals = BTreeMap::<&str, StatementAmounts>::new();
     for more in lines.iter().filter_map(|line| line.amounts.as_ref()) {

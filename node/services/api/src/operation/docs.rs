@@ -6,7 +6,6 @@ use crate::reports::{CSV, NDJSON, XLSX};
 
 const JSON: &str = "application/json";
 
-/// Generates the schema of a Rust type.
 pub type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 #[derive(Default)]
@@ -75,7 +74,6 @@ impl Docs {
         self.file_response(XLSX).file_response(CSV).file_response(NDJSON)
     }
 
-    /// Adds a server-sent event and the type of its data.
     pub(crate) fn streams<D: JsonSchema>(mut self, event: &'static str) -> Docs {
         self.events.push((event, SchemaGenerator::subschema_for::<D>));
         self.file_response("text/event-stream")

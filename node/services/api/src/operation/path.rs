@@ -1,6 +1,6 @@
 //! The types of path parameters.
 
-use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_units::url::percent_encode;
 
 use crate::problem::Problem;
@@ -36,7 +36,7 @@ macro_rules! numbers {
     )+ };
 }
 
-numbers!(u16, u32, u64);
+numbers!(u16, u32, u64, SaleId);
 
 macro_rules! uuids {
     ($($id:ident),+) => { $(

@@ -33,7 +33,6 @@ pub struct Policy {
     pub hashes_body: bool,
     /// Overrides what follows from the method and the permission.
     pub recording: Option<Recording>,
-    /// How long the work may take.
     pub timeout: Duration,
 }
 
@@ -48,7 +47,6 @@ pub enum Recording {
     Always,
 }
 
-/// Returns the default policy for an operation that requires this permission.
 pub const fn needs(right: Right) -> Policy {
     Policy {
         right,

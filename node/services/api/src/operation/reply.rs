@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use serde::Serialize;
 
-use crate::problem::{Problem, Reason};
+use crate::problem::Problem;
 
 /// Whether a JSON response lists the IDs of its messages, by which the console translates them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,6 @@ pub enum ReplyBody {
 }
 
 impl Reply {
-    /// Returns 204 No Content.
     pub fn empty() -> Reply {
         Reply { status: 204, headers: Vec::new(), body: ReplyBody::Empty }
     }
@@ -39,7 +38,7 @@ impl Reply {
             MessageIds::Listed => onsale_units::message::to_json(value),
             MessageIds::Omitted => serde_json::to_vec(value),
         };
-        Ok(Reply::file("application/json", json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?))
+        Ok(Reply::file("application/json", json.map_err(Problem::internal)?))
     }
 
     pub fn file(content_type: &str, contents: impl Into<Bytes>) -> Reply {

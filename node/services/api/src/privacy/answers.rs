@@ -94,7 +94,6 @@ pub fn answered(answers: &[NewAnswer]) -> Vec<(u16, String)> {
     Vec::from_iter(given.map(|it| (it.place, it.question_id.clone())))
 }
 
-/// Says that a required question has no answer.
 pub fn missing(label: &str) -> Message {
     message!("questions.missing", label)
 }

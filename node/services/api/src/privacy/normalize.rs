@@ -25,9 +25,13 @@ pub fn fold_text(text: &str) -> String {
 /// `x`. [`fold_text`] removes these separators, but house number `1-2` must differ from `12`.
 pub fn digit_separator_positions(text: &str) -> String {
     let letters = Vec::from_iter(half_width(text).chars().filter(|letter| *letter != ' '));
-    let from_digits = letters.windows(3).filter(|it| it[0].is_ascii_digit());
-    let breaks = from_digits.enumerate().filter(|(_, it)| "-–/".contains(it[1]) && it[2].is_ascii_digit());
-    Vec::from_iter(breaks.map(|(at, _)| at.to_string())).join("x")
+    let mut positions = Vec::new();
+    for (index, three) in letters.windows(3).filter(|three| three[0].is_ascii_digit()).enumerate() {
+        if "-–/".contains(three[1]) && three[2].is_ascii_digit() {
+            positions.push(index.to_string());
+        }
+    }
+    positions.join("x")
 }
 
 /// Normalises an email address. Punctuation stays, because an extra dot can make it another person's address.

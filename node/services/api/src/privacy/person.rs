@@ -5,8 +5,8 @@ mod note;
 
 use onsale_core::features::Feature;
 use onsale_core::stored::Stored;
-use onsale_units::Message;
 use onsale_units::text::person::Terms;
+use onsale_units::{Message, message};
 
 use super::answers::StoredAnswer;
 
@@ -45,7 +45,7 @@ pub struct OptIn {
 
 const STARS: &str = "***";
 
-/// The number of fields that exist at log level 2. A log level is a version of the replicated log's format.
+/// The number of fields that exist at log level 2.
 const LEVEL_2_FIELDS: usize = 8;
 const URL_BYTES_MAX: usize = 1_000;
 const VAT_BYTES_MAX: usize = 40;
@@ -83,7 +83,6 @@ impl Person {
         ]
     }
 
-    /// Wraps answers for an envelope.
     pub fn from_answers(answers: Vec<StoredAnswer>) -> Person {
         Person { answers: Some(answers), ..Person::default() }
     }
@@ -101,23 +100,20 @@ impl Person {
     pub fn errors(&self) -> Vec<(&'static str, Message)> {
         let check = |field, text: &str| match field {
             _ if text.is_empty() => None,
-            "mail" => {
-                onsale_units::email::to_ascii(text).err().map(|error| onsale_units::message!("order.email", error))
-            }
+            "mail" => onsale_units::email::to_ascii(text).err().map(|error| message!("order.email", error)),
             "phone" => onsale_units::phone::read(text)
                 .err()
                 .map(|error| format!("must be a phone number such as +44 7700 900123, but {error}").into()),
             "order_url" if !is_web_address(text) => Some(
                 format!("must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces").into(),
             ),
-            "vat_number" if text.len() > VAT_BYTES_MAX => Some(onsale_units::message!("order.bytes", VAT_BYTES_MAX)),
+            "vat_number" if text.len() > VAT_BYTES_MAX => Some(message!("order.bytes", VAT_BYTES_MAX)),
             _ => None,
         };
         let fields = self.fields().into_iter();
         fields.filter_map(|(field, text)| Some((field, check(field, text)?))).collect()
     }
 
-    /// Returns the names and values of the fields that are not empty.
     pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
         let texts = self.fields().into_iter().filter(|(_, text)| !text.is_empty());
         let texts = texts.map(|(name, text)| (name.to_owned(), text.clone()));
@@ -148,19 +144,20 @@ impl Person {
                 None => STARS.into(),
             }
         };
+        let hide = |text: &str| mask(text, 0, 0);
         let mask_answer = |answer: &StoredAnswer| StoredAnswer { value: STARS.into(), ..answer.clone() };
         Person {
-            subject: mask(&self.subject, 0, 0),
+            subject: hide(&self.subject),
             name: mask(&self.name, 1, 0),
             language: self.language.clone(),
             mail: mask(&self.mail, 1, 0),
             phone: mask(&self.phone, 0, 2),
-            paper_to: mask(&self.paper_to, 0, 0),
-            invoice_to: mask(&self.invoice_to, 0, 0),
-            document: mask(&self.document, 0, 0),
-            order_url: mask(&self.order_url, 0, 0),
-            vat_number: mask(&self.vat_number, 0, 0),
-            note: mask(&self.note, 0, 0),
+            paper_to: hide(&self.paper_to),
+            invoice_to: hide(&self.invoice_to),
+            document: hide(&self.document),
+            order_url: hide(&self.order_url),
+            vat_number: hide(&self.vat_number),
+            note: hide(&self.note),
             opt_in: self.opt_in.as_ref().map(|_| OptIn { organiser: String::new(), wording: STARS.into() }),
             answers: self.answers.as_ref().map(|all| all.iter().map(mask_answer).collect()),
         }
@@ -184,9 +181,11 @@ impl Person {
         // Empty newer fields are omitted, so that a contact keeps the bytes that earlier versions gave it. Otherwise a
         // repeated call would look like a change, and notify the buyer again.
         let count = if Feature::ContactDetails.is_active_at(self.level()) { usize::MAX } else { LEVEL_2_FIELDS };
-        let (last, mut texts) = (note::encode(self), self.fields().map(|(_, text)| text));
-        let [.., stored_note] = &mut texts;
-        *stored_note = &last;
+        let shared_note = note::encode(self);
+        let mut texts = self.fields().map(|(_, text)| text);
+        // The last text also carries the opt-in or the answers.
+        let [.., last] = &mut texts;
+        *last = &shared_note;
         for text in texts.into_iter().take(count) {
             text.put(&mut bytes);
         }

@@ -15,7 +15,8 @@ use crate::time_zone::Zone;
 
 const COLOURS: [&str; 6] = ["#2f5fd0", "#d1843b", "#7a5195", "#4c8f8b", "#a3262a", "#6b7a2f"];
 /// The size of a new section on the map, and the space around it.
-const AREA: (f64, f64) = (400.0, 100.0);
+const WIDTH: f64 = 400.0;
+const HEIGHT: f64 = 100.0;
 const MARGIN: f64 = 30.0;
 
 pub(super) struct Draft {
@@ -58,11 +59,11 @@ impl Draft {
     /// Finds or adds a price category.
     pub fn category(&mut self, name: &str) -> u32 {
         let all = &mut self.map.categories;
-        let found = all.iter().position(|it| same_in_order(&it.name, name));
-        found.unwrap_or_else(|| {
-            all.push(Category { name: name.to_owned(), color: COLOURS[all.len() % COLOURS.len()].to_owned() });
-            all.len() - 1
-        }) as u32
+        if let Some(index) = all.iter().position(|it| same_in_order(&it.name, name)) {
+            return index as u32;
+        }
+        all.push(Category { name: name.to_owned(), color: COLOURS[all.len() % COLOURS.len()].to_owned() });
+        all.len() as u32 - 1
     }
 
     /// Returns a category without places or prices, named after a product.
@@ -121,7 +122,7 @@ impl Draft {
     /// Appends a section of unnumbered places, and draws it below the others.
     pub fn add_standing(&mut self, name: &str, capacity: u32, category: u32) -> u16 {
         let top = self.map.height.max(MARGIN);
-        let (right, bottom) = (MARGIN + AREA.0, top + AREA.1);
+        let (right, bottom) = (MARGIN + WIDTH, top + HEIGHT);
         self.map.width = self.map.width.max(right + MARGIN);
         self.map.height = bottom + MARGIN;
         self.map.sections.push(Section {
@@ -164,7 +165,7 @@ impl Draft {
         as_list(&mut self.policy[key])
     }
 
-    pub(crate) fn cover(&mut self, from_ms: i64, until_ms: i64) {
+    pub(crate) fn extend_span(&mut self, from_ms: i64, until_ms: i64) {
         let (first_ms, last_ms) = self.span_ms.unwrap_or((from_ms, until_ms));
         self.span_ms = Some((first_ms.min(from_ms), last_ms.max(until_ms)));
     }

@@ -16,7 +16,7 @@ use super::draft::{Draft, as_list, items, remove_key, strings};
 use super::entry::{Validity, door_name};
 use super::{EntryLimit, Kind, Product, hours, line};
 use crate::call::NewEvent;
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, invalid};
 use crate::requests::CreateEvent;
 use crate::sets::set_of;
 use crate::terms::Saved;
@@ -141,7 +141,7 @@ impl EventFromProducts {
             season: None,
             test_mode: event.test_mode,
             rules: Default::default(),
-            plan: serde_json::from_slice(&plan).map_err(|error| Problem::new(Reason::Internal, error.to_string()))?,
+            plan: serde_json::from_slice(&plan).map_err(Problem::internal)?,
             dedupe: false,
             stage: None,
         };
@@ -163,9 +163,11 @@ impl ProductEdits {
             edit.check_departure(&draft.zone, saved.starts_at_ms, &draft.policy)?;
             line::apply(&mut draft, edit)?;
         }
+
+        // First change the sections and prices, because the policy refers to the sections.
         let mut steps = self.steps(before, saved.map.version)?;
         for step in &steps {
-            step.place(&mut draft)?;
+            step.write_plan_and_prices(&mut draft)?;
             // A day without a price is sold only as part of its passes.
             let mut included = self.products.iter().flat_map(|it| it.includes.iter().flatten());
             if step.old.is_none()
@@ -176,12 +178,13 @@ impl ProductEdits {
                 return invalid(message!("products.price", step.name));
             }
         }
-        // A pass follows its days, so it comes after them.
+
+        // Then write the policy. A pass takes its times from the days that it includes, so it comes after them.
         steps.sort_by_key(|step| step.kind == Kind::Pass);
         let mut changed = Vec::new();
         for step in steps.iter().filter(|step| !step.edit.remove) {
-            step.relate(&mut draft)?;
-            if step.schedule(&mut draft)? {
+            step.write_relations(&mut draft)?;
+            if step.write_entry_rules(&mut draft)? {
                 changed.push(step);
             }
         }
@@ -192,6 +195,8 @@ impl ProductEdits {
                 warnings.push(message!("products.sold", step.name));
             }
         }
+
+        // Drop the new ticket types that got no price.
         for id in added_types {
             let mut rows = draft.prices["prices"].as_object().into_iter().flatten();
             if rows.all(|(_, row)| row[id].is_null()) {
@@ -281,15 +286,14 @@ impl<'a> Step<'a> {
         self.old.map_or(self.edit.hours.is_some(), |old| old.slots > 0)
     }
 
-    /// Changes the plan and the prices.
-    fn place(&self, draft: &mut Draft) -> Result<(), Problem> {
+    fn write_plan_and_prices(&self, draft: &mut Draft) -> Result<(), Problem> {
         let (edit, name) = (&self.edit, self.name.as_str());
-        let members = self.old.map(|old| members(&draft.map, old)).unwrap_or_default();
-        self.check(draft, &members)?;
+        let section_indices = self.old.map(|old| section_indices(&draft.map, old)).unwrap_or_default();
+        self.check(draft, &section_indices)?;
         let capacity = edit.capacity.or(self.old.map(|old| old.capacity)).unwrap_or(0);
         let category = match self.old {
-            Some(old) if edit.remove => return remove(draft, old, &members),
-            Some(old) => self.change(draft, old, &members)?,
+            Some(old) if edit.remove => return remove(draft, old, &section_indices),
+            Some(old) => self.change(draft, old, &section_indices)?,
             None => draft.unused_category(name),
         };
         draft.set_prices(category, &edit.prices);
@@ -301,7 +305,7 @@ impl<'a> Step<'a> {
         Ok(())
     }
 
-    fn check(&self, draft: &Draft, members: &[usize]) -> Result<(), Problem> {
+    fn check(&self, draft: &Draft, section_indices: &[usize]) -> Result<(), Problem> {
         let (edit, name, is_new) = (&self.edit, self.name.as_str(), self.old.is_none());
         if is_new || edit.name.is_some() {
             let is_reserved = |letter: char| letter.is_control() || "[]".contains(letter);
@@ -309,7 +313,7 @@ impl<'a> Step<'a> {
                 return invalid(message!("products.name", NAME_CHARS_MAX));
             }
             let sections = draft.map.sections.iter().enumerate();
-            let others = sections.filter(|(at, it)| !it.retired && members.binary_search(at).is_err());
+            let others = sections.filter(|(at, it)| !it.retired && section_indices.binary_search(at).is_err());
             let names = set_of(others.map(|(_, it)| product_name(it)));
             if names.iter().any(|other| same_in_order(other, name)) {
                 return invalid(message!("products.twice", name));
@@ -332,11 +336,11 @@ impl<'a> Step<'a> {
     }
 
     /// Renames and resizes a product. Returns its category, which becomes its own if its prices change.
-    fn change(&self, draft: &mut Draft, old: &Product, members: &[usize]) -> Result<u32, Problem> {
+    fn change(&self, draft: &mut Draft, old: &Product, section_indices: &[usize]) -> Result<u32, Problem> {
         let today = draft.zone.civil(draft.now_ms as i64).start_of_day();
         let today_ms = onsale_units::slot::to_local_ms(today);
         let mut renames = BTreeMap::from([(old.name.clone(), Some(self.name.clone()))]);
-        for at in members {
+        for at in section_indices {
             let section = &mut draft.map.sections[*at];
             // The slots of past days keep the capacity that they were sold with.
             let slot = section.slot.as_ref().filter(|_| old.slots > 0);
@@ -357,16 +361,16 @@ impl<'a> Step<'a> {
         let Some(category) = old.category else {
             return if has_new_prices { invalid(message!("products.fixed", self.name)) } else { Ok(0) };
         };
-        if draft.sections_in(category).all(|at| members.binary_search(&at).is_ok()) {
+        if draft.sections_in(category).all(|at| section_indices.binary_search(&at).is_ok()) {
             draft.rename_category(category, &old.name, &self.name);
         } else if has_new_prices {
-            return Ok(draft.split_category(category, members, &self.name));
+            return Ok(draft.split_category(category, section_indices, &self.name));
         }
         Ok(category)
     }
 
     /// Writes what a pass includes, or what an add-on requires.
-    fn relate(&self, draft: &mut Draft) -> Result<(), Problem> {
+    fn write_relations(&self, draft: &mut Draft) -> Result<(), Problem> {
         let is_own = |row: &Value| strings(&row["section"]).eq([self.name.as_str()]);
         for (kind, table, key, names) in [
             (Kind::Pass, "pass", "includes", &self.edit.includes),
@@ -399,8 +403,8 @@ impl<'a> Step<'a> {
         Ok(())
     }
 
-    /// Writes the entry rules, and returns whether they changed.
-    fn schedule(&self, draft: &mut Draft) -> Result<bool, Problem> {
+    /// Returns whether the rules changed.
+    fn write_entry_rules(&self, draft: &mut Draft) -> Result<bool, Problem> {
         let (edit, name) = (&self.edit, self.name.as_str());
         // Without a door of its own, an add-on's code would open the main gate.
         let doors = edit.doors.as_ref().or(self.old.map(|old| &old.doors));
@@ -410,6 +414,8 @@ impl<'a> Step<'a> {
         let own_door = needs_door.then(|| vec![door_name(name)]);
         let mut validity =
             Validity { periods: None, limit: edit.entry, doors: own_door.as_deref().or(edit.doors.as_deref()) };
+
+        // The periods are those that the edit gives, or for a pass without times, those of its days.
         let mut follows_days = self.old.is_none_or(|old| old.follows_days);
         if edit.from.is_some() || edit.until.is_some() {
             let from = edit.from.as_ref().or(self.old.and_then(|it| it.from.as_ref()));
@@ -434,6 +440,8 @@ impl<'a> Step<'a> {
         if (edit.kind == Some(Kind::Pass) || gains_days) && self.old.is_none_or(|old| old.entry == EntryLimit::Once) {
             validity.limit.get_or_insert(EntryLimit::OnceADay);
         }
+
+        // Time slots and trips get their entry rules from the timetable.
         let is_unchanged = validity == Validity::default();
         if self.is_timed() || self.kind == Kind::Trip {
             return if is_unchanged { Ok(false) } else { invalid(message!("products.rules", name)) };
@@ -442,7 +450,7 @@ impl<'a> Step<'a> {
         }
         for period in validity.periods.iter().flatten().filter(|_| self.kind != Kind::AddOn) {
             if let [Some(from_ms), Some(until_ms)] = period.each_ref().map(|it| draft.zone.parse_time(it)) {
-                draft.cover(from_ms, until_ms);
+                draft.extend_span(from_ms, until_ms);
             }
         }
         draft.set_validity(name, &validity)?;
@@ -450,7 +458,7 @@ impl<'a> Step<'a> {
     }
 }
 
-fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(), Problem> {
+fn remove(draft: &mut Draft, product: &Product, section_indices: &[usize]) -> Result<(), Problem> {
     let name = product.name.as_str();
     let passes = items(&draft.policy["pass"]).filter(|row| strings(&row["includes"]).any(|it| it == name));
     let add_ons = items(&draft.policy["addition"]).filter(|row| strings(&row["with"]).eq([name]));
@@ -458,7 +466,7 @@ fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(),
         return invalid(message!("products.needed", name, other));
     }
     let mut names = BTreeMap::from([(product.name.clone(), None)]);
-    for at in members {
+    for at in section_indices {
         let section = &mut draft.map.sections[*at];
         (section.retired, section.capacity) = (true, 0);
         for seat in section.rows.iter_mut().flat_map(|row| &mut row.seats) {
@@ -474,7 +482,7 @@ fn remove(draft: &mut Draft, product: &Product, members: &[usize]) -> Result<(),
 }
 
 /// Returns the indices of a product's sections, in ascending order.
-fn members(map: &SeatMap, product: &Product) -> Vec<usize> {
+fn section_indices(map: &SeatMap, product: &Product) -> Vec<usize> {
     let sections = (0..=u16::MAX).zip(&map.sections).filter(|(at, section)| {
         let is_slot = product.slots > 0 && section.slot.as_ref().is_some_and(|it| it.product == product.name);
         !section.retired && (is_slot || product.sections.contains(at))
@@ -497,8 +505,4 @@ fn find_name(map: &SeatMap, typed: &str) -> Result<String, Problem> {
         Some(at) => Ok(names[at].to_owned()),
         None => invalid(message!("products.missing", typed)),
     }
-}
-
-fn invalid<T>(detail: impl Into<Message>) -> Result<T, Problem> {
-    Err(Problem::bad_request(detail.into()))
 }

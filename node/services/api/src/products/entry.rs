@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::EntryLimit;
 use super::draft::{Draft, as_list, items, remove_key, strings};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::sets::set_of;
 use crate::terms::values::local_text;
 
@@ -37,15 +37,16 @@ impl Draft {
 
     /// Validates a period, and returns it in canonical form.
     pub(super) fn read_period(&self, name: &str, texts: [&str; 2]) -> Result<Period, Problem> {
-        let times = texts.map(|text| self.zone.parse_time(text));
-        let is_invalid = |at: usize| times[at].is_none() && !texts[at].is_empty();
-        if is_invalid(0) || is_invalid(1) || times[1].is_some() && times[1] <= times[0] {
-            return Err(Problem::bad_request(message!("products.period", name)));
+        let times @ [from_ms, until_ms] = texts.map(|text| self.zone.parse_time(text));
+        let is_unreadable = times.iter().zip(texts).any(|(time, text)| time.is_none() && !text.is_empty());
+        if is_unreadable || until_ms.is_some() && until_ms <= from_ms {
+            return invalid(message!("products.period", name));
         }
         Ok(times.map(|it| it.map(|at_ms| local_text(&self.zone, at_ms)).unwrap_or_default()))
     }
 
     pub(super) fn set_validity(&mut self, name: &str, validity: &Validity<'_>) -> Result<(), Problem> {
+        // Work out the product's new rules.
         let old = self.rules_of(name);
         let mut rules = old.clone();
         if rules.is_empty() {
@@ -68,6 +69,8 @@ impl Draft {
         if rules == old {
             return Ok(());
         }
+
+        // Take the product out of its old rows, and add it to those with the new rules.
         self.name_sections_in_rules()?;
         let rows = self.rows("entry");
         rows.retain_mut(|row| {
@@ -96,21 +99,23 @@ impl Draft {
         self.require_zone();
         let own = Vec::from_iter(self.daily_periods(&rules));
         let all = self.daily_periods(self.policy["entry"].as_array().unwrap_or(&rules));
-        let suits = |hour: &i64| {
+        let is_suitable = |hour: &i64| {
             let day = |at_ms: i64| (at_ms - hour * HOUR_MS).div_euclid(DAY_MS);
-            let is_whole = |&(from_ms, until_ms): &(i64, i64)| {
+            // A period of up to a day must not cross the hour. A longer one must not end just after it, in the night.
+            let fits_its_days = |&(from_ms, until_ms): &(i64, i64)| {
                 if until_ms - from_ms <= DAY_MS {
                     day(from_ms) == day(until_ms - 1)
                 } else {
                     !(hour * HOUR_MS + 1..=MORNING_HOUR * HOUR_MS).contains(&(until_ms % DAY_MS))
                 }
             };
-            all.iter().all(is_whole) && own.is_sorted_by(|a, b| day(a.1 - 1) < day(b.0))
+            all.iter().all(fits_its_days)
+                && own.is_sorted_by(|(_, end_ms), (next_ms, _)| day(end_ms - 1) < day(*next_ms))
         };
         let current = self.policy["day_begins_at_hour"].as_str();
         let current = current.and_then(|hour| hour.parse().ok()).unwrap_or(0);
         let mut hours = [current].into_iter().chain(MORNING_HOUR..24).chain(0..MORNING_HOUR);
-        let hour = hours.find(suits);
+        let hour = hours.find(is_suitable);
         let hour = hour.ok_or_else(|| Problem::bad_request(message!("products.days", name)))?;
         if hour != current {
             self.policy["day_begins_at_hour"] = json!(hour.to_string());
@@ -147,7 +152,7 @@ impl Draft {
         for row in rows.iter_mut().filter(|row| row["sections"].is_null()) {
             let mut seen = set_of([""]);
             if let Some(name) = names.iter().find(|name| !seen.insert(name.as_str())) {
-                return Err(Problem::bad_request(message!("products.ambiguous", name)));
+                return invalid(message!("products.ambiguous", name));
             }
             row["sections"] = json!(names);
         }
@@ -183,7 +188,7 @@ fn set_conditions(rule: &mut Value, validity: &Validity<'_>) {
     }
 }
 
-/// Repeats the rules' conditions in other periods. Returns `None` if the conditions differ between today's periods.
+/// Repeats the rules' conditions in other periods. Returns `None` if the conditions differ between the old periods.
 fn in_periods(rules: &[Value], periods: &BTreeSet<Period>) -> Option<Vec<Value>> {
     let conditions = super::unanimous(rules.iter().map(|rule| {
         let alike = rules.iter().filter(|it| period_of(it) == period_of(rule));

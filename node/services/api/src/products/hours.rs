@@ -22,7 +22,7 @@ use serde_json::json;
 
 pub use self::usual::{UsualHours, usual_hours};
 use super::draft::Draft;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 const MINUTE_MS: i64 = 60_000;
 const SECTIONS_MAX: usize = u16::MAX as usize;
@@ -84,8 +84,10 @@ pub(super) fn apply(
 ) -> Result<(), Problem> {
     let existing = slots_of(&draft.map.sections, name);
     if existing.values().any(|at| !draft.map.sections[*at].rows.is_empty()) {
-        return Err(Problem::bad_request(message!("slots.seated")));
+        return invalid(message!("slots.seated"));
     }
+
+    // Choose the price category of each weekday.
     let now = draft.zone.civil(draft.now_ms as i64);
     let mut categories = BTreeMap::new();
     if let Some(prices) = &hours.weekday_prices {
@@ -99,6 +101,7 @@ pub(super) fn apply(
             categories.insert(weekday(start.date()), draft.map.sections[*at].category);
         }
     }
+
     if !hours.from.is_empty() || !hours.until.is_empty() || !hours.weekly.is_empty() {
         let (first, last) = (read_day(&hours.from)?, read_day(&hours.until)?);
         let mut wanted = hours.starts(first, last)?;
@@ -112,6 +115,8 @@ pub(super) fn apply(
                 }
             }
         }
+
+        // Add the missing slots that are not over yet.
         let every_ms = i64::from(hours.every_minutes) * MINUTE_MS;
         for start in wanted.iter().filter(|start| !existing.contains_key(*start)) {
             // A time that the clocks skip in spring has no slot, and one that they repeat in autumn has one.
@@ -127,8 +132,10 @@ pub(super) fn apply(
             };
             onsale_plan::slots::assign(&mut section, name, to_local_ms(*start));
             draft.map.sections.push(section);
-            draft.cover(at_ms, at_ms + every_ms);
+            draft.extend_span(at_ms, at_ms + every_ms);
         }
+
+        // With `replace`, retire the period's other future slots.
         let mut removed = BTreeMap::new();
         for (start, at) in existing.range(now..).filter(|_| hours.replace) {
             if (first..=last).contains(&start.date()) && !wanted.contains(start) {
@@ -149,10 +156,10 @@ impl OpeningHours {
     /// Returns the start of each slot in a period.
     fn starts(&self, first: Date, last: Date) -> Result<BTreeSet<DateTime>, Problem> {
         if !(0..=PERIOD_DAYS_MAX * 24).contains(&last.duration_since(first).as_hours()) {
-            return Err(Problem::bad_request(message!("slots.period")));
+            return invalid(message!("slots.period"));
         }
         if !(5..=1_440).contains(&self.every_minutes) || self.weekly.len() > ROWS_MAX {
-            return Err(Problem::bad_request(message!("slots.every", ROWS_MAX)));
+            return invalid(message!("slots.every", ROWS_MAX));
         }
         let closed = self.closed_days()?;
         let mut starts = BTreeSet::new();
@@ -165,14 +172,14 @@ impl OpeningHours {
                 let times = day.to_datetime(opens).series(i64::from(self.every_minutes).minutes());
                 starts.extend(times.take_while(|start| *start <= day.to_datetime(closes)));
                 if starts.len() > SECTIONS_MAX {
-                    return Err(Problem::bad_request(message!("slots.many")));
+                    return invalid(message!("slots.many"));
                 }
             }
         }
         Ok(starts)
     }
 
-    /// Gives each day that has slots those slots again, unless it is closed or its weekday's usual hours change.
+    /// Makes `wanted` keep a day's existing slots, unless the day is closed or its weekday's usual hours change.
     fn keep_exceptions(
         &self,
         wanted: &mut BTreeSet<DateTime>,
@@ -186,7 +193,10 @@ impl OpeningHours {
         for number in 1..=7 {
             let open = || days.iter().filter(|day| weekday(**day) == number && !closed.contains(*day));
             let [before, after] = [&old, &new].map(|times| most_frequent(open().map(|day| times.get(day))));
-            for (day, times) in open().filter(|_| before == after).filter_map(|day| old.get_key_value(day)) {
+            if before != after {
+                continue;
+            }
+            for (day, times) in open().filter_map(|day| old.get_key_value(day)) {
                 for time in new.get(day).into_iter().flatten() {
                     wanted.remove(&day.to_datetime(*time));
                 }
@@ -242,7 +252,7 @@ fn weekday_categories(
                 .any(|it| onsale_plan::slots::product_name(&draft.map.sections[it]) != product);
         // Plan files use brackets for a category's attributes.
         if is_taken || !(1..=100).contains(&name.chars().count()) || name.contains(['[', ']']) {
-            return Err(Problem::bad_request(message!("slots.name", name)));
+            return invalid(message!("slots.name", name));
         }
         if category as usize >= known {
             let prices = draft.price_row(usual).clone();
@@ -250,7 +260,7 @@ fn weekday_categories(
         }
         draft.set_prices(category, &row.prices);
         if row.weekdays.iter().any(|day| categories.insert(*day, category).is_some()) {
-            return Err(Problem::bad_request(message!("slots.twice")));
+            return invalid(message!("slots.twice"));
         }
     }
     Ok(categories)
@@ -267,7 +277,7 @@ fn check_size(sections: &[Section], name: &str) -> Result<(), Problem> {
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(reason))
+    invalid(reason)
 }
 
 /// Returns the positions of a product's slots, by start.
@@ -279,9 +289,8 @@ fn slots_of(sections: &[Section], product: &str) -> BTreeMap<DateTime, usize> {
     own.collect()
 }
 
-/// Groups sorted starts by their day.
 fn by_day(starts: impl Iterator<Item = DateTime>) -> BTreeMap<Date, Vec<Time>> {
-    let mut days: BTreeMap<Date, Vec<Time>> = BTreeMap::new();
+    let mut days = BTreeMap::<_, Vec<_>>::new();
     for start in starts {
         days.entry(start.date()).or_default().push(start.time());
     }
@@ -294,7 +303,7 @@ fn weekday(day: Date) -> i8 {
 
 fn check_weekdays(days: &[i8]) -> Result<(), Problem> {
     if !(1..=7).contains(&days.len()) || days.iter().any(|day| !(1..=7).contains(day)) {
-        return Err(Problem::bad_request(message!("slots.weekdays")));
+        return invalid(message!("slots.weekdays"));
     }
     Ok(())
 }

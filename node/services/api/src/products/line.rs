@@ -5,18 +5,18 @@
 
 mod vehicles;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use onsale_core::inventory::STOPS_MAX;
 use onsale_prices::Currency;
-use onsale_proto::channel::v1::Section;
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::draft::{Draft, items, strings};
-use crate::problem::Problem;
+use crate::price_list::categories;
+use crate::problem::{Problem, invalid};
 use crate::sets::set_of;
 use crate::time_zone::Zone;
 
@@ -69,9 +69,9 @@ impl LineEdit {
         if start_ms == 0 || [None, clock(&start), saved.and_then(clock)].contains(&first) {
             Ok(())
         } else {
-            Err(Problem::bad_request(format!(
+            invalid(format!(
                 "times: the first stop's time must be that of the departure, {start}. To move the departure, change the event's date"
-            )))
+            ))
         }
     }
 }
@@ -79,7 +79,7 @@ impl LineEdit {
 pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     let stops = Vec::from_iter(line.stops.iter().map(|it| it.trim().to_owned()));
     if !(2..=STOPS_MAX).contains(&stops.len()) || !are_names(&stops) {
-        return Err(Problem::bad_request(message!("line.stops", STOPS_MAX)));
+        return invalid(message!("line.stops", STOPS_MAX));
     }
     let currency = draft.prices["currency"].as_str().and_then(Currency::from_code);
     let currency = currency.ok_or_else(|| Problem::bad_request("currency: a line needs a currency, such as EUR"))?;
@@ -87,12 +87,13 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     let unit = fares.iter().flatten().copied().fold(0, gcd);
     let total: i128 = fares.iter().map(|row| row[0]).sum();
     if fares.iter().flatten().chain([&total]).any(|fare| fare / unit > u16::MAX.into()) {
-        return Err(Problem::bad_request(message!("line.precise")));
+        return invalid(message!("line.precise"));
     }
     let base = first_class(draft);
     let coaches = vehicles::apply(draft, &stops, &line.vehicles)?;
     set_prices(draft, line, &coaches, base.as_deref(), unit, &currency)?;
 
+    // The policy lists each leg's fare, and the through fares that differ from the sum of their legs.
     let multiple = |fare: i128| (fare / unit).to_string();
     let mut through = Vec::new();
     for (from, row) in fares.iter().enumerate() {
@@ -130,7 +131,7 @@ fn read_fares(texts: &[Vec<String>], stops: &[String], currency: &Currency) -> R
     };
     let amount = |from: usize, to: usize| match onsale_prices::amount(text(from, to), currency) {
         Ok(fare @ 1..) => Ok(i128::from(fare)),
-        _ => Err(Problem::bad_request(message!("line.fare", stops[from], stops[to]))),
+        _ => invalid(message!("line.fare", stops[from], stops[to])),
     };
     let legs: Vec<i128> = (1..stops.len()).map(|to| amount(to - 1, to)).collect::<Result<_, _>>()?;
     let fare = |from, to| {
@@ -139,7 +140,7 @@ fn read_fares(texts: &[Vec<String>], stops: &[String], currency: &Currency) -> R
     (0..legs.len()).map(|from| (from + 1..stops.len()).map(|to| fare(from, to)).collect()).collect()
 }
 
-/// Returns the class to which the fares refer. It stays the base of an edit that renames or removes it.
+/// Returns the class of the first vehicle before the edit. The other classes' prices are relative to it.
 fn first_class(draft: &Draft) -> Option<String> {
     let coaches = draft.inventory.line.as_ref()?.coaches.iter();
     let mut sections = coaches.map(|legs| &draft.map.sections[usize::from(legs[0])]);
@@ -147,11 +148,12 @@ fn first_class(draft: &Draft) -> Option<String> {
     Some(draft.map.categories[category as usize].name.clone())
 }
 
-/// Sets the list prices of the vehicles' classes. `coaches` has each vehicle's first section.
+/// Sets each list price to `unit` times the ratios of its class and its ticket type. A ratio is a numerator and a
+/// denominator, and comes from the request's percentage or else from the old prices.
 fn set_prices(
     draft: &mut Draft,
     line: &LineEdit,
-    coaches: &[usize],
+    first_sections: &[usize],
     base: Option<&str>,
     unit: i128,
     currency: &Currency,
@@ -160,7 +162,7 @@ fn set_prices(
     let types = before["type"].as_array().into_iter().flatten();
     let types = Vec::from_iter(types.filter_map(|it| it["id"].as_str()));
     let mut classes = Vec::<(&str, Option<u16>)>::new();
-    for (vehicle, section) in line.vehicles.iter().zip(coaches) {
+    for (vehicle, section) in line.vehicles.iter().zip(first_sections) {
         for category in categories(&draft.map.sections[*section]) {
             let name = draft.map.categories[category as usize].name.as_str();
             match classes.iter_mut().find(|(other, _)| *other == name) {
@@ -169,6 +171,7 @@ fn set_prices(
             }
         }
     }
+
     let old = |class: &str, kind: &str| {
         let amount = onsale_prices::amount(before["prices"][class][kind].as_str()?, currency);
         amount.ok().map(i128::from)
@@ -177,16 +180,16 @@ fn set_prices(
     let base = base.filter(|name| full(name).is_some());
     let share = |percent: u16| (i128::from(percent), 100);
     for (class, percent) in classes {
-        let of_class = percent.map(share).or(full(class).zip(base.and_then(full)));
-        let of_class = of_class.unwrap_or((1, 1));
+        let (class_part, class_whole) = percent.map(share).or(full(class).zip(base.and_then(full))).unwrap_or((1, 1));
+        // A new class takes the ratios of its ticket types from the base class.
         let model = Some(class).filter(|it| full(it).is_some()).or(base);
         let mut row = serde_json::Map::new();
         for &kind in &types {
             let kept = model.map_or(Some((1, 1)), |model| old(model, kind).zip(full(model)));
-            let Some(of_type) = line.percents.get(kind).copied().map(share).or(kept) else {
+            let Some((type_part, type_whole)) = line.percents.get(kind).copied().map(share).or(kept) else {
                 continue;
             };
-            let (scaled, divisor) = ((unit * of_class.0).checked_mul(of_type.0), of_class.1 * of_type.1);
+            let (scaled, divisor) = ((unit * class_part).checked_mul(type_part), class_whole * type_whole);
             let price = scaled.filter(|it| it % divisor == 0).and_then(|it| i64::try_from(it / divisor).ok());
             let price = price.ok_or_else(|| Problem::bad_request(message!("line.fraction", kind, class)))?;
             row.insert(kind.into(), currency.format_amount(price).into());
@@ -194,12 +197,6 @@ fn set_prices(
         draft.prices["prices"][class] = Value::Object(row);
     }
     Ok(())
-}
-
-fn categories(section: &Section) -> BTreeSet<u32> {
-    let seats = onsale_plan::revision::seats(section).filter(|(_, seat)| !seat.retired);
-    let standing = section.rows.is_empty().then_some(section.category);
-    seats.map(|(_, seat)| seat.category).chain(standing).collect()
 }
 
 fn gcd(a: i128, b: i128) -> i128 {

@@ -27,7 +27,7 @@ fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<onsale_units::Messag
 fn build(products: &[Value]) -> Result<Policy, String> {
     let body = json!({ "event": { "name": "Fair", "time_zone": "Europe/Berlin" }, "edits": { "products": products } });
     let request: EventFromProducts = serde_json::from_value(body).unwrap();
-    let (_, edited) = request.build(IdempotencyKey(0)).map_err(|it| it.detail.into_text())?;
+    let (_, edited) = request.build(IdempotencyKey::NONE).map_err(|it| it.detail.into_text())?;
     let sections = edited.map.sections.into_iter().map(|it| it.name);
     let (policy, warnings) = parse(&edited.policy, sections.collect());
     assert!(warnings.is_empty(), "{warnings:?}\n{}", edited.policy);
@@ -89,7 +89,7 @@ fn line_must_leave_its_first_stop_at_the_start_of_the_event() {
             "edits": { "currency": "EUR", "types": [{ "id": "adult" }], "line": line },
         });
         let request: EventFromProducts = serde_json::from_value(body).unwrap();
-        assert_eq!(request.build(IdempotencyKey(0)).is_ok(), is_accepted);
+        assert_eq!(request.build(IdempotencyKey::NONE).is_ok(), is_accepted);
     }
 }
 

@@ -183,34 +183,20 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
         check_outliers(&cells, heading.is_some())?;
     }
     file.duplicates = cells.len() - file.codes.len();
+
     // Tell the organiser what was read and what was skipped.
-    let sheet_suffix =
-        if sheet.name.is_empty() { String::new() } else { format!(" of sheet {}", quoted([&*sheet.name])) };
-    file.notes.push(
-        format!(
-            "Read column {column}{sheet_suffix}, from {:?} in row {} to {:?} in row {}.",
-            first.text, first.row, last.text, last.row
-        )
-        .into(),
-    );
+    let of_sheet = if sheet.name.is_empty() { String::new() } else { format!(" of sheet {}", quoted([&*sheet.name])) };
+    let locate = |cell: &Cell| format!("{:?} in row {}", cell.text, cell.row);
+    let mut notes = vec![format!("Read column {column}{of_sheet}, from {} to {}.", locate(first), locate(last))];
     if let Some(row) = skipped.first() {
-        file.notes.push(
-            format!("Rows skipped as titles, totals or without a code: {}, starting with row {row}.", skipped.len())
-                .into(),
-        );
+        let count = skipped.len();
+        notes.push(format!("Rows skipped as titles, totals or without a code: {count}, starting with row {row}."));
     }
     if let Some(cell) = placeholders.first() {
-        file.notes.push(
-            format!(
-                "Rows skipped as placeholders: {}, starting with {:?} in row {}.",
-                placeholders.len(),
-                cell.text,
-                cell.row
-            )
-            .into(),
-        );
+        notes.push(format!("Rows skipped as placeholders: {}, starting with {}.", placeholders.len(), locate(cell)));
     }
-    file.notes.extend(warning(sheet, &cells).map(Message::from));
+    notes.extend(warning(sheet, &cells));
+    file.notes = notes.into_iter().map(Message::from).collect();
     Ok(file)
 }
 

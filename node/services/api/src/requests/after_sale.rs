@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::parse_unix_ms;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 // Refunds tickets of an order.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -128,25 +128,24 @@ pub struct Receipt {
     pub text: String,
 }
 
-/// Converts ticket positions from one-based to zero-based.
 pub fn ticket_indexes(field: &str, one_based: &[u16]) -> Result<Vec<u16>, Problem> {
     let places: Option<Vec<u16>> = one_based.iter().map(|place| place.checked_sub(1)).collect();
-    let invalid = || Problem::bad_request(format!("{field}: must list at most 1,000 tickets, numbered from 1"));
-    places.filter(|places| places.len() <= TICKETS_MAX).ok_or_else(invalid)
+    let error = || Problem::bad_request(format!("{field}: must list at most 1,000 tickets, numbered from 1"));
+    places.filter(|places| places.len() <= TICKETS_MAX).ok_or_else(error)
 }
 
 impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
         let until_ms = parse_unix_ms("until", &self.until)?;
-        (until_ms > now_ms)
-            .then_some(until_ms)
-            .ok_or_else(|| Problem::bad_request(onsale_units::message!("input.future").prefixed("until")))
+        if until_ms <= now_ms {
+            return invalid(onsale_units::message!("input.future").prefixed("until"));
+        }
+        Ok(until_ms)
     }
 
-    /// Resolves the names of seats and standing areas against the seat map.
     pub fn runs(&self, map: &SeatMap) -> Result<Vec<SeatRun>, Problem> {
         if self.seats.len() + self.standing.len() > TICKETS_MAX {
-            return Err(Problem::bad_request("a lease can have at most 1,000 tickets: create several leases"));
+            return invalid("a lease can have at most 1,000 tickets: create several leases");
         }
         let seats = self.seats.iter().map(|name| {
             let by_number = super::Span::read(name).map(|span| onsale_plan::names::SeatRange {

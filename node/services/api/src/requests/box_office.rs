@@ -1,7 +1,7 @@
 //! Requests for sales at the box office counter, and for rehearsing an on-sale with simulated visitors.
 
 use bytes::Bytes;
-use onsale_core::ids::{HoldId, IdempotencyKey};
+use onsale_core::ids::{HoldId, IdempotencyKey, SaleId};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Span, id, require_text, validate_text};
 use crate::privacy::Person;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// The most tickets that a counter would print in one sale. Use a lease for a larger block.
 const TICKETS_MAX: u64 = 100;
@@ -136,14 +136,14 @@ pub struct Rehearsal {
 
 impl CounterHold {
     /// Returns the request that a partner would send for the same tickets.
-    pub fn into_request(self, event_id: u64, key: IdempotencyKey) -> Result<pb::PlaceHoldRequest, Problem> {
+    pub fn into_request(self, event_id: SaleId, key: IdempotencyKey) -> Result<pb::PlaceHoldRequest, Problem> {
         let tickets: u64 = self.lines.iter().map(CounterLine::ticket_count).sum();
         if tickets > TICKETS_MAX {
-            return Err(Problem::bad_request(format!("lines: must add up to {TICKETS_MAX} tickets or fewer")));
+            return invalid(format!("lines: must add up to {TICKETS_MAX} tickets or fewer"));
         }
         let lines = self.lines.into_iter().map(CounterLine::into_line);
         Ok(pb::PlaceHoldRequest {
-            event_id,
+            event_id: event_id.0,
             idempotency_key: Bytes::copy_from_slice(&key.0.to_be_bytes()),
             lines: lines.collect::<Result<_, _>>()?,
             codes: self.codes,
@@ -162,7 +162,7 @@ impl CounterLine {
     fn into_line(self) -> Result<pb::HoldLine, Problem> {
         let count = self.ticket_count() as u32;
         if !self.sections.is_empty() && (self.section.is_some() || !self.seats.is_empty()) {
-            return Err(Problem::bad_request("lines: sections cannot be combined with seats or section"));
+            return invalid("lines: sections cannot be combined with seats or section");
         }
         let line = match (&self.seats[..], self.quantity, self.section, self.category) {
             ([], quantity @ 1.., None, category) => Line::BestAvailable(pb::BestAvailable {
@@ -185,9 +185,9 @@ impl CounterLine {
                 Line::Seats(pb::ChosenSeats { seats: seats.collect(), ..Default::default() })
             }
             _ => {
-                return Err(Problem::bad_request(
+                return invalid(
                     "lines: each line needs either seats, or a quantity with at most one of section and category",
-                ));
+                );
             }
         };
         let tickets =
@@ -218,7 +218,7 @@ fn phone(input: &str) -> Result<String, Problem> {
     if !phone.is_empty()
         && let Err(detail) = onsale_units::phone::read(&phone)
     {
-        return Err(Problem::bad_request(onsale_units::message!("sell.phone", detail)));
+        return invalid(onsale_units::message!("sell.phone", detail));
     }
     Ok(phone)
 }
@@ -252,7 +252,7 @@ impl Holder {
 fn personal(field: &str, value: &str) -> Result<String, Problem> {
     validate_text(field, value)?;
     if value.len() > onsale_domain::sale::after_sale::TEXT_MAX {
-        return Err(Problem::bad_request(format!("{field}: is too long")));
+        return invalid(format!("{field}: is too long"));
     }
     Ok(value.trim().into())
 }
@@ -262,7 +262,7 @@ fn email(value: &str) -> Result<String, Problem> {
     if !mail.is_empty()
         && let Err(detail) = onsale_units::email::to_ascii(&mail)
     {
-        return Err(Problem::bad_request(format!("email: {mail:?} is not a valid email address: {detail}")));
+        return invalid(format!("email: {mail:?} is not a valid email address: {detail}"));
     }
     Ok(mail)
 }

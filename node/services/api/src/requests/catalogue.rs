@@ -1,6 +1,6 @@
 //! The query for searching the event catalogue, and the validation of an event's public listing.
 
-use onsale_log::v1 as log;
+use onsale_core::ids::SaleId;
 use onsale_log::v1::{ListedMedium, ListedName, ListedText, PutListing};
 use onsale_proto::channel::v1::{EventOrder, SearchEventsRequest};
 use onsale_units::message;
@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::{parse_time, require_text, validate_text};
 use crate::listing::{DraftAccess, Listing, Medium, Text};
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 use crate::time_zone::Zone;
 
 /// The limit exists because every node keeps all listings in its cluster map.
@@ -90,7 +90,7 @@ impl CatalogueQuery {
 
 /// Validates a listing, and returns it in the form that the cluster map stores. `current` is the event's access
 /// as a draft, or `None` if it is published.
-pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) -> Result<PutListing, Problem> {
+pub fn listing(event_id: SaleId, listing: Listing, current: Option<DraftAccess>) -> Result<PutListing, Problem> {
     let draft_access = crate::defaults::draft_access(&listing, current);
     let Listing { kind, city, zone, texts, media, draft: _, draft_access: _ } = listing;
     validate_text("kind", &kind)?;
@@ -99,13 +99,11 @@ pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) ->
     let texts = texts.into_iter().map(|(tag, input)| listed_text(tag, input));
     let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
     texts.sort_by(|a, b| a.language.cmp(&b.language));
-    let mut pairs = texts.windows(2);
-    if let Some(pair) = pairs.find(|pair| pair[0].language == pair[1].language) {
-        let detail = format!("texts: {} is listed twice", pair[0].language);
-        return Err(Problem::bad_request(detail));
+    if let Some(pair) = texts.windows(2).find(|pair| pair[0].language == pair[1].language) {
+        return invalid(format!("texts: {} is listed twice", pair[0].language));
     }
-    let put = PutListing {
-        sale_id: event_id,
+    let mut put = PutListing {
+        sale_id: event_id.0,
         kind: kind.trim().to_lowercase(),
         city: city.trim().to_owned(),
         zone: match zone.trim() {
@@ -114,9 +112,9 @@ pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) ->
         },
         texts,
         media: media.into_iter().map(listed_medium).collect::<Result<_, _>>()?,
-        is_draft: draft_access.is_some(),
-        draft_access: draft_access.map(log::DraftAccess::from).unwrap_or_default().into(),
+        ..PutListing::default()
     };
+    DraftAccess::set(&mut put, draft_access);
     if put.encoded_len() > LISTING_BYTES_MAX {
         let problem = Problem::new(Reason::TooLarge, message!("input.texts"));
         return Err(problem.with("bytes", put.encoded_len()));
@@ -128,9 +126,7 @@ fn listed_text(tag: String, input: Text) -> Result<ListedText, Problem> {
     validate_text("texts.title", &input.title)?;
     let description = input.description.replace("\r\n", "\n");
     if description.contains(|letter: char| onsale_units::text::is_forbidden(letter) && !"\n\t".contains(letter)) {
-        return Err(Problem::bad_request(
-            "texts.description: must not contain control characters other than line breaks and tabs",
-        ));
+        return invalid("texts.description: must not contain control characters other than line breaks and tabs");
     }
     for (name, translation) in &input.names {
         require_text("texts.names", name)?;
@@ -150,10 +146,10 @@ fn listed_medium(medium: Medium) -> Result<ListedMedium, Problem> {
     let upload_id = medium.upload.trim().to_ascii_lowercase();
     if !upload_id.is_empty() {
         if medium.video || !url.is_empty() {
-            return Err(Problem::bad_request("media.upload: an upload is a picture, so leave out url and video"));
+            return invalid("media.upload: an upload is a picture, so leave out url and video");
         }
     } else if !is_web || url.contains(|letter: char| letter.is_control() || " \"<>".contains(letter)) {
-        return Err(Problem::bad_request(message!("input.url", url)));
+        return invalid(message!("input.url", url));
     }
     let language = match medium.language.as_str() {
         "" => String::new(),
@@ -180,7 +176,7 @@ mod tests {
     use super::*;
 
     fn read(body: Value) -> Result<PutListing, String> {
-        listing(7, serde_json::from_value(body).unwrap(), None).map_err(|problem| problem.detail.into_text())
+        listing(SaleId(7), serde_json::from_value(body).unwrap(), None).map_err(|problem| problem.detail.into_text())
     }
 
     #[test]

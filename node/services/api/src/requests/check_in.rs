@@ -1,9 +1,9 @@
 //! Requests from ticket scanners: a single scan, and the upload of scans that were made offline.
 //!
-//! A *medium* is the ID of a card or wristband that is linked to a ticket. `Passed` is an offline scan (its `passage`)
-//! with the ticket. *Check letters* end a ticket number, and tie it to its event and order.
+//! A *medium* is the ID of a card or wristband that is linked to a ticket. *Check letters* end a ticket number, and tie
+//! it to its event and order.
 
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::sale::after_sale::TEXT_MAX;
 use onsale_tickets::bundle::Passed;
 use onsale_tickets::{Claim, CodeError, TicketId};
@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::require_text;
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 
 pub const UPLOAD_MAX: usize = 1_000;
 const GATE_BYTES_MAX: usize = 64;
@@ -42,11 +42,9 @@ pub struct Upload {
     pub scans: Vec<Passed>,
 }
 
-/// Checks the name of a gate or door, and trims it.
 pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
-        let reason = onsale_units::message!("input.bytes", 64);
-        return Err(Problem::bad_request(reason.prefixed(field)));
+        return invalid(onsale_units::message!("input.bytes", GATE_BYTES_MAX).prefixed(field));
     }
     require_text(field, name)?;
     Ok(name.trim())
@@ -64,7 +62,7 @@ impl Redeem {
         }
         let identifiers = [&self.code, &self.number, &self.medium, &self.name];
         if identifiers.into_iter().flatten().count() != 1 {
-            return Err(Problem::bad_request("specify exactly one of code, number, medium and name"));
+            return invalid("specify exactly one of code, number, medium and name");
         }
         Ok(self)
     }
@@ -82,7 +80,7 @@ impl Redeem {
     /// Like `claim`, but also accepts a number with this event's check letters.
     pub fn claim_at(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         read_code: impl FnOnce(&str) -> Result<Claim, CodeError>,
     ) -> Result<Claim, CodeError> {
         match &self.number {
@@ -105,10 +103,8 @@ impl Redeem {
 impl Upload {
     pub fn checked(mut self) -> Result<Upload, Problem> {
         if self.scans.len() > UPLOAD_MAX {
-            return Err(Problem::new(
-                Reason::TooLarge,
-                "scans: a request can upload at most 1,000 scans: send several requests",
-            ));
+            let detail = "scans: a request can upload at most 1,000 scans: send several requests";
+            return Err(Problem::new(Reason::TooLarge, detail));
         }
         for Passed { passage, .. } in &mut self.scans {
             gate_name("gate", &passage.gate)?;

@@ -1,11 +1,12 @@
 //! The request that enables a feature flag for a share of the buyers. The API and the log call a flag a *release*.
 
+use onsale_core::ids::SaleId;
 use onsale_log::v1::PutRelease;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::feature_flags::Behaviour;
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 
 const LIST_LEN_MAX: usize = 100;
 /// One bucket is 0.01% of the buyers.
@@ -29,7 +30,7 @@ pub struct SetRelease {
     pub channels: Option<Vec<u16>>,
     /// Limits the flag to these events. Empty means all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub event_ids: Option<Vec<u64>>,
+    pub event_ids: Option<Vec<SaleId>>,
     /// How many percentage points worse its buyers' requests may perform before the flag is rolled back. Defaults to 5
     /// for a new flag. 100 disables rollback.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -58,7 +59,7 @@ impl SetRelease {
         });
         if existing.is_none() && (self.remove || self.percent == Some(0.0)) {
             // Otherwise, disabling a flag under a mistyped name would appear to succeed.
-            return Err(Problem::bad_request(format!("name: there is no feature flag {name}")));
+            return invalid(format!("name: there is no feature flag {name}"));
         }
         if self.remove {
             return self.removal(put);
@@ -69,7 +70,9 @@ impl SetRelease {
         if let Some(channels) = &self.channels {
             put.channels = channels.iter().copied().map(u32::from).collect();
         }
-        put.sale_ids = self.event_ids.clone().unwrap_or(put.sale_ids);
+        if let Some(event_ids) = &self.event_ids {
+            put.sale_ids = event_ids.iter().map(|id| id.0).collect();
+        }
         check(&put, behaviour)?;
         let rollback_reason = std::mem::take(&mut put.returned);
         if !rollback_reason.is_empty() && put.buckets > 0 && !self.again {
@@ -84,7 +87,7 @@ impl SetRelease {
     fn removal(&self, put: PutRelease) -> Result<PutRelease, Problem> {
         let expected = SetRelease { name: self.name.clone(), remove: true, ..SetRelease::default() };
         if *self != expected {
-            return Err(Problem::bad_request("remove: cannot be combined with any field except name"));
+            return invalid("remove: cannot be combined with any field except name");
         }
         Ok(PutRelease { is_removed: true, ..put })
     }
@@ -93,8 +96,7 @@ impl SetRelease {
 fn buckets(percent: f64) -> Result<u32, Problem> {
     let buckets = (percent * 100.0).round();
     if !(0.0..=100.0).contains(&percent) || (buckets - percent * 100.0).abs() > 1e-6 {
-        let detail = format!("percent: must be 0 to 100 in steps of 0.01, not {percent}");
-        return Err(Problem::bad_request(detail));
+        return invalid(format!("percent: must be 0 to 100 in steps of 0.01, not {percent}"));
     }
     Ok(buckets as u32)
 }
@@ -110,5 +112,5 @@ fn check(put: &PutRelease, behaviour: Behaviour) -> Result<(), Problem> {
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(detail))
+    invalid(detail)
 }

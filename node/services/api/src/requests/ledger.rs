@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{parse_unix_ms, require_text};
 use crate::debt_kind::DebtKind;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// A shorter code could be guessed.
 const VOUCHER_LEN_MIN: usize = 12;
@@ -104,14 +104,13 @@ impl Period {
     pub fn bounds(&self) -> Result<(Option<u64>, Option<u64>), Problem> {
         let parse = |field, text: &Option<String>| text.as_deref().map(|text| parse_unix_ms(field, text)).transpose();
         match (parse("from", &self.from)?, parse("until", &self.until)?) {
-            (from, Some(until)) if until <= from.unwrap_or(0) => Err(Problem::bad_request("until: must be after from")),
+            (from, Some(until)) if until <= from.unwrap_or(0) => invalid("until: must be after from"),
             bounds => Ok(bounds),
         }
     }
 }
 
 impl BookTransfer {
-    /// Validates the transfer, and converts it to a command for the sale.
     pub fn into_service(
         self,
         currency: &onsale_prices::Currency,
@@ -123,6 +122,7 @@ impl BookTransfer {
         let rate = rate.map_err(|detail| Problem::bad_request(format!("rate: {detail}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");
         let mut direction = 1;
+        // Each kind accepts only its own options.
         let transfer = match (kind.as_str(), provider, partner, rate, &self.code) {
             ("provider_fee", Some(provider), None, None, None) => Transfer::ProviderFee { provider },
             ("provider_payout", Some(provider), None, None, None) => Transfer::ProviderPayout { provider },
@@ -146,12 +146,12 @@ impl BookTransfer {
                 Transfer::VoucherSold { key: voucher_key(code), provider }
             }
             _ => {
-                return Err(Problem::bad_request(
+                return invalid(
                     "kind: must be organiser_paid, organiser_paid_in, counter_cash_kept or resale_profit_paid alone, \
                      provider_fee or provider_payout with a \
                      provider, partner_paid or commission_back with a partner, tax_paid or tax_passed_on with a rate, \
                      or voucher_sold with a code of at least 12 letters and digits",
-                ));
+                );
             }
         };
         let amount = onsale_prices::signed_amount(&self.amount, currency)

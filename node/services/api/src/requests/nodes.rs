@@ -2,12 +2,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_core::ids::SaleId;
 use onsale_map::AcceptedLoss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::call::NewNode;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::timestamp;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -20,19 +20,14 @@ pub struct Join {
 }
 
 impl Join {
-    pub fn into_node(self) -> Result<NewNode, Problem> {
+    pub fn checked(self) -> Result<Join, Problem> {
         if self.node_id == 0 || self.node_id > u64::from(u32::MAX) {
-            return Err(Problem::bad_request("node_id: must be 1 to 4294967295"));
+            return invalid("node_id: must be 1 to 4294967295");
         }
         check_address("peer_address", &self.peer_address)?;
         check_address("partner_address", &self.partner_address)?;
         check_address("http_address", &self.http_address)?;
-        Ok(NewNode {
-            node_id: self.node_id,
-            peer_address: self.peer_address,
-            partner_address: self.partner_address,
-            http_address: self.http_address,
-        })
+        Ok(self)
     }
 }
 
@@ -52,11 +47,10 @@ pub struct Invite {
 impl Invite {
     pub fn into_invitation(self) -> Result<(String, Vec<u8>), Problem> {
         let is_valid_id = self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let encrypted = STANDARD.decode(&self.sealed).ok().filter(|_| is_valid_id);
-        let invalid = || {
-            Problem::bad_request("invalid invitation: id must have 32 hexadecimal digits, and sealed must be base64")
-        };
-        Ok((self.id, encrypted.ok_or_else(invalid)?))
+        match STANDARD.decode(&self.sealed) {
+            Ok(encrypted) if is_valid_id => Ok((self.id, encrypted)),
+            _ => invalid("invalid invitation: id must have 32 hexadecimal digits, and sealed must be base64"),
+        }
     }
 }
 
@@ -92,7 +86,7 @@ pub struct TakeOver {
     pub lose_since: Option<String>,
     /// Events whose complete loss is accepted, including their earlier orders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lose_events: Vec<u64>,
+    pub lose_events: Vec<SaleId>,
     /// Failed nodes of the standby site that a forced takeover also leaves out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<u64>,
@@ -109,17 +103,13 @@ impl TakeOver {
             if self.without.is_empty() && self.lose_events.is_empty() && !self.primary_is_off {
                 return Ok(None);
             }
-            return Err(Problem::bad_request(
-                "without, lose_events and primary_is_off: can only be used with lose_since",
-            ));
+            return invalid("without, lose_events and primary_is_off: can only be used with lose_since");
         };
-        let since_ms = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok());
-        let invalid = || Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z");
-        Ok(Some(AcceptedLoss {
-            since_ms: since_ms.ok_or_else(invalid)?,
-            sales: self.lose_events.iter().copied().collect(),
-            is_primary_off: self.primary_is_off,
-        }))
+        let Some(since_ms) = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok()) else {
+            return invalid("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z");
+        };
+        let sales = self.lose_events.iter().map(|id| id.0).collect();
+        Ok(Some(AcceptedLoss { since_ms, sales, is_primary_off: self.primary_is_off }))
     }
 }
 
@@ -173,5 +163,5 @@ pub struct Recover {
     pub accept_data_loss: bool,
     /// Events that were being moved, created or deleted, and whose loss is accepted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lose_events: Vec<u64>,
+    pub lose_events: Vec<SaleId>,
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{parse_unix_ms, require_text, validate_text};
 use crate::call::{NewKeyParams, Person};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -21,7 +21,7 @@ impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
         require_text("name", &self.name)?;
         match self.partner_id {
-            Some(0) => Err(Problem::bad_request(onsale_units::message!("input.one").prefixed("partner_id"))),
+            Some(0) => invalid(onsale_units::message!("input.one").prefixed("partner_id")),
             _ => Ok(()),
         }
     }
@@ -78,45 +78,38 @@ impl AddKey {
             })?,
             // Without a role, exactly one of `operator` and `partner_id` must be set.
             None if operator == partner_id.is_some() => {
-                return Err(Problem::bad_request(
+                return invalid(
                     "specify what the key is for: either a partner (partner_id), an \
                      operator (operator: true), or a role",
-                ));
+                );
             }
             None if operator => Role::Operator,
             None => Role::Partner,
         };
         if operator && role != Role::Operator {
-            return Err(Problem::bad_request(format!("operator: cannot be combined with the role {role}")));
+            return invalid(format!("operator: cannot be combined with the role {role}"));
         }
-        match (role.may(Right::Sell), partner_id) {
-            (true, None) => {
-                let detail = format!("partner_id: is required, because the role {role} sells on behalf of a partner");
-                return Err(Problem::bad_request(detail));
-            }
-            (false, Some(_)) => {
-                return Err(Problem::bad_request(format!(
-                    "partner_id: is not allowed, because the role {role} does not sell for a partner"
-                )));
-            }
-            _ => {}
+        if role.may(Right::Sell) != partner_id.is_some() {
+            return invalid(match partner_id {
+                None => format!("partner_id: is required, because the role {role} sells on behalf of a partner"),
+                Some(_) => format!("partner_id: is not allowed, because the role {role} does not sell for a partner"),
+            });
         }
         if all_orders.is_some() && role != Role::BoxOffice {
-            return Err(Problem::bad_request("all_orders: applies only to the role box-office"));
+            return invalid("all_orders: applies only to the role box-office");
         }
         for (field, value) in [("organiser", &organiser), ("holder", &holder)] {
             validate_text(field, value.as_deref().unwrap_or_default())?;
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
         if role.needs_organiser() && organiser.is_empty() {
-            let detail = format!("organiser: is required for the role {role}");
-            return Err(Problem::bad_request(detail));
+            return invalid(format!("organiser: is required for the role {role}"));
         }
         let time = |field, text: Option<String>| text.map(|text| parse_unix_ms(field, &text)).transpose();
         let from_ms = time("from", from)?.unwrap_or(0);
         let until_ms = time("until", until)?;
         if until_ms.is_some_and(|until_ms| until_ms <= from_ms) {
-            return Err(Problem::bad_request("until: must be later than from"));
+            return invalid("until: must be later than from");
         }
         Ok(NewKeyParams {
             partner_id,
@@ -134,7 +127,7 @@ impl AddKey {
 fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Person>, Problem> {
     let Some(name) = log_in else {
         return match password {
-            Some(_) => Err(Problem::bad_request("password: requires a username in log_in")),
+            Some(_) => invalid("password: requires a username in log_in"),
             None => Ok(None),
         };
     };
@@ -142,13 +135,14 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
     let is_allowed = |letter: char| letter.is_alphanumeric() || "._-@+".contains(letter);
     // A name of eight hexadecimal digits could be mistaken for a key ID.
     if !(2..=100).contains(&name.chars().count()) || !name.chars().all(is_allowed) || is_key_id(&name) {
-        let detail = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look like a key ID";
-        return Err(Problem::bad_request(detail));
+        return invalid(
+            "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look like a key ID",
+        );
     }
     let length = password.as_ref().map(|it| it.chars().count());
     if length.is_some_and(|length| !password::LEN.contains(&length)) {
         let (min, max) = (password::LEN.start(), password::LEN.end());
-        return Err(Problem::bad_request(format!("password: must have {min} to {max} characters")));
+        return invalid(format!("password: must have {min} to {max} characters"));
     }
     Ok(Some(Person { name, password }))
 }

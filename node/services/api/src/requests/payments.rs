@@ -18,8 +18,7 @@ impl RefundCharge {
     pub fn into_reference(self) -> Result<PaymentReference, Problem> {
         let charge = self.charge.trim();
         require_text("charge", charge)?;
-        let reference = PaymentReference::new(charge.as_bytes());
-        reference.ok_or_else(|| Problem::bad_request("charge: is too long"))
+        PaymentReference::new(charge.as_bytes()).ok_or_else(|| Problem::bad_request("charge: is too long"))
     }
 }
 

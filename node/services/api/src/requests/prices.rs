@@ -1,9 +1,9 @@
-//! Requests to propose price changes, and to approve or reject a proposal.
+//! Requests to propose price changes, and to approve or reject a proposal. A proposal moves a category's `price` by
+//! `step`, and keeps it between `floor` and `cap`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::forecast::Category;
 use crate::problem::Problem;
 
 const CATEGORIES_MAX: usize = 100;
@@ -33,28 +33,19 @@ pub struct DecidePrices {
 }
 
 impl ProposePrices {
-    pub fn into_categories(self) -> Result<Vec<Category>, Problem> {
+    pub fn into_categories(self) -> Result<Vec<PricedCategory>, Problem> {
         if !(1..=CATEGORIES_MAX).contains(&self.categories.len()) {
             return Err(Problem::bad_request(format!("categories: must be 1 to {CATEGORIES_MAX}")));
         }
-        let mut categories = Vec::with_capacity(self.categories.len());
-        for category in self.categories {
+        for category in &self.categories {
             super::require_text("categories.name", &category.name)?;
-            categories.push(Category {
-                name: category.name,
-                price: category.price,
-                floor: category.floor,
-                cap: category.cap,
-                step: category.step,
-            });
         }
-        Ok(categories)
+        Ok(self.categories)
     }
 }
 
 impl DecidePrices {
-    /// Returns the proposal's ID, and whether it is approved.
-    pub fn into_decision(self) -> Result<(u128, bool), Problem> {
-        Ok((super::id("proposal_id", &self.proposal_id)?, self.approve))
+    pub fn parse_id(&self) -> Result<u128, Problem> {
+        super::id("proposal_id", &self.proposal_id)
     }
 }

@@ -3,7 +3,7 @@
 //! Data is stored for one of three purposes: `contact`, `admission` or `reminder`. Each has a *term*: the organiser's
 //! statement and a retention period. An *entry* is the data that one request supplied.
 
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::orders::vault::{KEEP_DAYS_MAX, Terms};
 use onsale_map::Indexes;
 use schemars::JsonSchema;
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{id, require_text, validate_text};
 use crate::privacy::{Criterion, Field, receipt};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// Changes to an event's personal data settings. Omitted fields are unchanged.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -62,7 +62,7 @@ pub struct SubjectQuery {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubjectOrder {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: String,
 }
 
@@ -80,7 +80,6 @@ impl ChangeTerm {
 }
 
 impl ChangePrivacy {
-    /// Applies the changes to an event's current settings.
     pub fn apply_to(self, mut terms: Terms) -> Result<Terms, Problem> {
         terms.real_names = self.real_names.unwrap_or(terms.real_names);
         for (change, term) in [
@@ -90,7 +89,7 @@ impl ChangePrivacy {
         ] {
             term.keep_days = change.keep_days.unwrap_or(term.keep_days);
             if term.keep_days > KEEP_DAYS_MAX {
-                return Err(Problem::bad_request(format!("keep_days: must be {KEEP_DAYS_MAX} or fewer")));
+                return invalid(format!("keep_days: must be {KEEP_DAYS_MAX} or fewer"));
             }
             if let Some(statement) = change.statement {
                 validate_text("statement", &statement)?;
@@ -106,7 +105,6 @@ impl SubjectQuery {
         self.partner_id.map(PartnerId)
     }
 
-    /// Returns the search criterion. Exactly one must be set.
     pub fn criterion(&self) -> Result<Criterion, Problem> {
         let criteria = [
             ("subject", &self.subject, self.partner().map(Field::Subject)),
@@ -124,20 +122,16 @@ impl SubjectQuery {
             ([(name, value, Some(field))], None, None) => {
                 require_text(name, value).map(|()| Criterion::Text(*field, (*value).clone()))
             }
-            ([_], None, None) => Err(Problem::bad_request(
-                "subject: requires partner_id, because each partner has its own customer numbers",
-            )),
-            _ => Err(Problem::bad_request(
-                "specify exactly one of subject, email, phone, document, entry, order and name",
-            )),
+            ([_], None, None) => {
+                invalid("subject: requires partner_id, because each partner has its own customer numbers")
+            }
+            _ => invalid("specify exactly one of subject, email, phone, document, entry, order and name"),
         }
     }
 
     pub fn must_be_one_person(&self) -> Result<(), Problem> {
         match self.name {
-            Some(_) => Err(Problem::bad_request(
-                "name: several people can share a name: search by name first, then specify an entry",
-            )),
+            Some(_) => invalid("name: several people can share a name: search by name first, then specify an entry"),
             None => Ok(()),
         }
     }
@@ -146,7 +140,9 @@ impl SubjectQuery {
 impl ErasureQuery {
     /// Parses the receipt into the log index at which each Raft group applied the erasure.
     pub fn indexes(&self) -> Result<Option<Indexes>, Problem> {
-        let invalid = || Problem::bad_request("receipt: is not a valid erasure receipt");
-        self.receipt.as_deref().map(|text| receipt::read(text).ok_or_else(invalid)).transpose()
+        match self.receipt.as_deref().map(receipt::read) {
+            Some(None) => invalid("receipt: is not a valid erasure receipt"),
+            indexes => Ok(indexes.flatten()),
+        }
     }
 }

@@ -63,7 +63,6 @@ pub struct RemoveCodes {
     pub all: bool,
 }
 
-/// Returns the one target that a request names.
 pub fn code_target<'a>(
     rule: &'a Option<String>,
     ticket_type: &'a Option<String>,

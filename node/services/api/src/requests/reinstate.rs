@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{id, parse_partner_key};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -114,7 +114,6 @@ pub struct ReinstatedPrice {
 /// A validated [`Reinstate`] request.
 #[derive(Clone, Debug)]
 pub struct LostOperation {
-    /// The operation that was acknowledged to the partner.
     pub acknowledged: Acknowledged,
     pub seller: (PartnerId, ChannelId),
     pub hold: HoldId,
@@ -135,36 +134,33 @@ pub struct LostOperation {
 
 impl Reinstate {
     pub fn checked(self) -> Result<LostOperation, Problem> {
-        let invalid = |detail: &str| Problem::bad_request(detail);
         let order = match (&self.order_id, self.acknowledged) {
             (_, Acknowledged::Shrunk | Acknowledged::Given) => {
-                return Err(invalid("told: only the partner can repeat this kind of request"));
+                return invalid("told: only the partner can repeat this kind of request");
             }
             (Some(order), _) => id("order_id", order)?,
             (None, Acknowledged::Released) => 0,
-            (None, _) => return Err(invalid("order_id: is required")),
+            (None, _) => return invalid("order_id: is required"),
         };
         if self.only_keep_seats && self.acknowledged != Acknowledged::Confirmed {
-            return Err(invalid("only_keep_seats: only a confirmed order has seats to keep"));
+            return invalid("only_keep_seats: only a confirmed order has seats to keep");
         }
         let tickets: usize = self.seats.iter().map(|run| usize::from(run.count)).sum();
         let is_valid = |run: &ReinstatedSeats| run.count > 0 && run.first.checked_add(run.count.into()).is_some();
-        // Only `Confirmed` and `ConfirmedAndCancelled` create an order.
-        let needs_seats = self.acknowledged >= Acknowledged::Confirmed;
+        let needs_seats = matches!(self.acknowledged, Acknowledged::Confirmed | Acknowledged::ConfirmedAndCancelled);
         if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid)) {
-            return Err(invalid("seats: must list 1 to 1000 seats"));
+            return invalid("seats: must list 1 to 1000 seats");
         }
         let reissues: usize = self.reissues.iter().copied().map(usize::from).sum();
         if reissues > TICKETS_MAX {
-            return Err(invalid("reissues: must add up to 1000 or fewer"));
+            return invalid("reissues: must add up to 1000 or fewer");
         }
         let seats = self.seats.iter().map(|run| SeatRun { section: run.section, count: run.count, first: run.first });
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
         let provider = self.price.as_ref().and_then(|it| it.provider.as_deref());
-        let price = self.price.as_ref();
         // The original price is enforced unless the request waives it, which it cannot do if a provider collected that
         // amount.
-        let price = price.filter(|price| !price.may_differ || provider.is_some());
+        let price = self.price.as_ref().filter(|price| !price.may_differ || provider.is_some());
         Ok(LostOperation {
             acknowledged: self.acknowledged,
             only_keeps_seats: self.only_keep_seats,
@@ -174,7 +170,7 @@ impl Reinstate {
             order: OrderId(order),
             number: self.number,
             buyer: BuyerId(parse_partner_key("buyer", &self.buyer)?),
-            payment: payment.ok_or_else(|| invalid("payment_reference: is too long"))?,
+            payment: payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?,
             seats: seats.collect(),
             reissues: self.reissues.clone(),
             options: self.purchase_options()?,
@@ -188,7 +184,7 @@ impl Reinstate {
         match self.trip.as_slice() {
             [] => {}
             [from, to] => options.trip = Some((short_string("trip", from)?, short_string("trip", to)?)),
-            _ => return Err(Problem::bad_request("trip: must be two stops")),
+            _ => return invalid("trip: must be two stops"),
         }
         if let Some(price) = &self.price {
             for group in price.ticket_types.chunk_by(|a, b| a == b) {

@@ -1,15 +1,15 @@
 //! The query strings of reports and lists.
 
+use onsale_core::ids::SaleId;
 use onsale_core::order::OrderState;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::parse_unix_ms;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::reports::{Filter, Format, Step};
 
 const COMPARED_MAX: usize = 5;
-const PAGE_SIZE_MAX: usize = 1_000;
 const WORDS_BYTES_MAX: usize = 400;
 
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -41,7 +41,7 @@ pub struct OrderQuery {
     /// addresses and phone numbers require personal:read.
     #[serde(default)]
     q: String,
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     state: Option<ListedState>,
     partner: Option<u32>,
     /// Only orders placed at or after this time.
@@ -63,22 +63,19 @@ enum ListedState {
 }
 
 impl ReportQuery {
-    /// Parses the IDs of the events to compare with.
-    pub fn compared(&self) -> Result<Option<Vec<u64>>, Problem> {
-        let parse = |text: &String| {
-            let ids = text.split(',').map(str::trim).filter(|id| !id.is_empty());
-            let ids: Option<Vec<u64>> = ids.map(|id| id.parse().ok()).collect();
-            let invalid = || Problem::bad_request("compare: must be up to five event IDs, separated by commas");
-            ids.filter(|ids| ids.len() <= COMPARED_MAX).ok_or_else(invalid)
-        };
-        self.compare.as_ref().map(parse).transpose()
+    pub fn compared(&self) -> Result<Option<Vec<SaleId>>, Problem> {
+        let Some(text) = &self.compare else { return Ok(None) };
+        match super::parse_event_ids(text) {
+            Some(ids) if ids.len() <= COMPARED_MAX => Ok(Some(ids)),
+            _ => invalid("compare: must be up to five event IDs, separated by commas"),
+        }
     }
 }
 
 impl OrderQuery {
     pub fn filter(&self) -> Result<Filter, Problem> {
         if self.q.len() > WORDS_BYTES_MAX {
-            return Err(Problem::bad_request(onsale_units::message!("input.bytes", WORDS_BYTES_MAX).prefixed("q")));
+            return invalid(onsale_units::message!("input.bytes", WORDS_BYTES_MAX).prefixed("q"));
         }
         let time = |field, text: &Option<String>, default| {
             text.as_deref().map_or(Ok(default), |text| parse_unix_ms(field, text))
@@ -95,21 +92,15 @@ impl OrderQuery {
     }
 
     /// Returns the page size and the cursor. The cursor is an event ID and an exclusive upper bound on order numbers.
-    pub fn page(&self) -> Result<(usize, Option<(u64, u32)>), Problem> {
+    pub fn page(&self) -> Result<(usize, Option<(SaleId, u32)>), Problem> {
         if self.format.is_some() && (self.page.is_some() || self.page_size.is_some()) {
-            return Err(Problem::bad_request("page: cannot be used with format, because an export contains all rows"));
+            return invalid("page: cannot be used with format, because an export contains all rows");
         }
-        let size = self.page_size.unwrap_or(100);
-        if !(1..=PAGE_SIZE_MAX).contains(&size) {
-            return Err(Problem::bad_request(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}")));
+        let size = super::page_size(self.page_size)?;
+        let Some(token) = &self.page else { return Ok((size, None)) };
+        match token.split_once('.').map(|(event, below)| (event.parse(), below.parse())) {
+            Some((Ok(event), Ok(below))) => Ok((size, Some((event, below)))),
+            _ => invalid("page: is not a valid page token: use next_page from the previous response"),
         }
-        let start = self.page.as_ref().map(|token| {
-            let start =
-                token.split_once('.').and_then(|(event, below)| Some((event.parse().ok()?, below.parse().ok()?)));
-            start.ok_or_else(|| {
-                Problem::bad_request("page: is not a valid page token: use next_page from the previous response")
-            })
-        });
-        Ok((size, start.transpose()?))
     }
 }

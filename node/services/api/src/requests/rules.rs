@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Ceiling, milliseconds};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// Hold times, limits and quotas. Omitted fields get their default values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -160,26 +160,18 @@ impl Rules {
     /// the venue.
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
         let max_s = self.hold_lifetime_max_s;
-        if self.hold_seats_max == 0 {
-            let reason = message!("input.one").prefixed("rules.hold_seats_max");
-            return Err(Problem::bad_request(reason));
-        }
-        if self.hold_ttl_s == 0 {
-            let reason = message!("input.one").prefixed("rules.hold_ttl_s");
-            return Err(Problem::bad_request(reason));
+        for (field, value) in [("rules.hold_seats_max", self.hold_seats_max), ("rules.hold_ttl_s", self.hold_ttl_s)] {
+            if value == 0 {
+                return invalid(message!("input.one").prefixed(field));
+            }
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;
         let hold_lifetime_max_ms = milliseconds("rules.hold_lifetime_max_s", max_s)?;
         check_ttl("rules.hold_ttl_s", self.hold_ttl_s, max_s)?;
-        let mut channels = Vec::with_capacity(self.channels.len());
-        for channel in self.channels {
-            channels.push(channel.into_domain(max_s)?);
-        }
+        let mut channels = self.channels.into_iter().map(|it| it.into_domain(max_s)).collect::<Result<Vec<_>, _>>()?;
         channels.sort_by_key(|rules| rules.channel);
-        let mut neighbours = channels.windows(2);
-        if let Some(pair) = neighbours.find(|pair| pair[0].channel == pair[1].channel) {
-            let duplicate = pair[0].channel.0;
-            return Err(Problem::bad_request(message!("input.channel", duplicate)));
+        if let Some(pair) = channels.windows(2).find(|pair| pair[0].channel == pair[1].channel) {
+            return invalid(message!("input.channel", pair[0].channel.0));
         }
         Ok(SaleRules {
             hold_ttl_ms,
@@ -206,10 +198,8 @@ impl Channel {
         if let Some(cap) = cap
             && floor > cap
         {
-            return Err(Problem::bad_request(message!("input.floor", floor, channel, cap))
-                .with("channel", channel)
-                .with("floor", floor)
-                .with("cap", cap));
+            let problem = Problem::bad_request(message!("input.floor", floor, channel, cap));
+            return Err(problem.with("channel", channel).with("floor", floor).with("cap", cap));
         }
         Ok(ChannelRules { channel: ChannelId(channel), floor, cap: cap.unwrap_or(u32::MAX), hold_ttl_ms })
     }
@@ -217,12 +207,10 @@ impl Channel {
 
 fn check_ttl(field: &str, ttl_s: u32, max_s: u32) -> Result<(), Problem> {
     if ttl_s <= max_s {
-        Ok(())
-    } else {
-        Err(Problem::bad_request(message!("input.hold", field, ttl_s, max_s))
-            .with("hold_ttl_s", ttl_s)
-            .with("hold_life_max_s", max_s))
+        return Ok(());
     }
+    let problem = Problem::bad_request(message!("input.hold", field, ttl_s, max_s));
+    Err(problem.with("hold_ttl_s", ttl_s).with("hold_life_max_s", max_s))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The query string of the searches for orders and holds.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -7,13 +8,10 @@ use super::{parse_partner_key, parse_unix_ms};
 use crate::call::Search;
 use crate::problem::Problem;
 
-const DEFAULT_PAGE_SIZE: usize = 100;
-const PAGE_SIZE_MAX: usize = 1_000;
-
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchQuery {
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     pub partner: Option<u32>,
     pub buyer: Option<String>,
     pub state: Option<String>,
@@ -31,10 +29,7 @@ impl SearchQuery {
         {
             return Err(Problem::bad_request(format!("state: must be one of {}, not {state:?}", states.join(", "))));
         }
-        let page_size = self.page_size.unwrap_or(DEFAULT_PAGE_SIZE);
-        if !(1..=PAGE_SIZE_MAX).contains(&page_size) {
-            return Err(Problem::bad_request(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {page_size}")));
-        }
+        let page_size = super::page_size(self.page_size)?;
         let buyer = self.buyer.map(|text| parse_partner_key("buyer", &text));
         Ok(Search {
             event: self.event,
@@ -60,14 +55,14 @@ mod tests {
         let query = actix_web::web::Query::<SearchQuery>::from_query(query).unwrap();
         let search = query.into_inner().into_search(&["paid"]).unwrap();
         let expected = Search {
-            event: Some(100),
+            event: Some(SaleId(100)),
             partner: Some(3),
             buyer: Some(0xff),
             state: Some("paid".into()),
             from_ms: Some(86_400_000),
             to_ms: Some(172_800_000),
             page: Some("x".into()),
-            page_size: DEFAULT_PAGE_SIZE,
+            page_size: crate::requests::DEFAULT_PAGE_SIZE,
         };
         assert_eq!(search, expected);
     }

@@ -6,10 +6,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::require_text;
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 use crate::sets::set_of;
 
-/// The maximum number of seats in one request.
 pub const SEATS_MAX: usize = 1_000_000;
 /// The number of seats that fit in one command record. A longer list is sent as a separate document.
 pub const RECORD_SEATS_MAX: usize = 10_000;
@@ -54,8 +53,7 @@ impl SeatList {
         if let Some(purpose) = &self.purpose {
             require_text("purpose", purpose)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
-                let detail = onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose");
-                return Err(Problem::bad_request(detail));
+                return invalid(onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose"));
             }
         }
         Ok(self.purpose.clone())
@@ -69,26 +67,18 @@ impl SeatList {
     pub fn check(&self) -> Result<(), Problem> {
         let count: u64 = self.seats.iter().map(|span| u64::from(span.count)).sum();
         if count == 0 && self.names.is_empty() {
-            return Err(Problem::bad_request("seats: must list at least one seat"));
+            return invalid("seats: must list at least one seat");
         }
         if count > SEATS_MAX as u64 {
-            return Err(Problem::new(
-                Reason::TooLarge,
-                "a request can list at most 1,000,000 seats: send several requests",
-            )
-            .with("asked", count)
-            .with("max", SEATS_MAX));
+            let detail = "a request can list at most 1,000,000 seats: send several requests";
+            return Err(Problem::new(Reason::TooLarge, detail).with("asked", count).with("max", SEATS_MAX));
         }
         if self.names.len() > NAMES_MAX {
             let detail = "names: a request can have at most 1,000 names: name whole rows, or send several requests";
-            let problem = Problem::new(Reason::TooLarge, detail);
-            return Err(problem.with("max", NAMES_MAX));
+            return Err(Problem::new(Reason::TooLarge, detail).with("max", NAMES_MAX));
         }
         match self.seats.iter().find(|span| span.end().is_none()) {
-            Some(span) => {
-                let detail = format!("seats: no section has a seat {}", span.seat);
-                Err(Problem::bad_request(detail))
-            }
+            Some(span) => invalid(format!("seats: no section has a seat {}", span.seat)),
             None => Ok(()),
         }
     }
@@ -130,17 +120,19 @@ impl SeatList {
 impl Span {
     /// Reads `2:15` or `2:15-18`.
     pub fn read(text: &str) -> Result<Span, String> {
-        let invalid = || format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST");
-        let (section, seats) = text.split_once(':').ok_or_else(invalid)?;
-        let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
-        let section = section.parse().map_err(|_| invalid())?;
-        let first: u32 = first.parse().map_err(|_| invalid())?;
-        let last: u32 = last.parse().map_err(|_| invalid())?;
-        let count = last.checked_sub(first).ok_or_else(invalid)?;
-        Ok(Span { section, seat: first, count: count.saturating_add(1) })
+        let parse = || {
+            let (section, seats) = text.split_once(':')?;
+            let (first, last) = seats.split_once('-').unwrap_or((seats, seats));
+            let (first, last) = (first.parse::<u32>().ok()?, last.parse::<u32>().ok()?);
+            Some(Span {
+                section: section.parse().ok()?,
+                seat: first,
+                count: last.checked_sub(first)?.saturating_add(1),
+            })
+        };
+        parse().ok_or_else(|| format!("{text:?} is not SECTION/ROW/SEAT, SECTION:SEAT or SECTION:FIRST-LAST"))
     }
 
-    /// Returns the exclusive end of the range, or `None` on overflow.
     fn end(&self) -> Option<u32> {
         self.seat.checked_add(self.count)
     }
@@ -158,12 +150,10 @@ impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
         let is_control = |letter: char| onsale_units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
-            let detail = onsale_units::message!("input.bytes", NOTE_BYTES_MAX).prefixed("note");
-            return Err(Problem::bad_request(detail));
+            return invalid(onsale_units::message!("input.bytes", NOTE_BYTES_MAX).prefixed("note"));
         }
         if self.note.chars().any(is_control) {
-            let detail = "note: must not contain control characters other than line breaks";
-            return Err(Problem::bad_request(detail));
+            return invalid("note: must not contain control characters other than line breaks");
         }
         Ok(self.note)
     }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::shedding::Class;
 
 /// A manual override expires within a day, so that it cannot be left on by mistake.
@@ -27,7 +27,7 @@ impl SetShedding {
         match (self.through, self.for_s) {
             (Some(class), Some(for_s)) => Ok(Some((class, seconds("for_s", for_s)?))),
             (None, None) => Ok(None),
-            _ => Err(Problem::bad_request("through and for_s: specify both or neither")),
+            _ => invalid("through and for_s: specify both or neither"),
         }
     }
 }
@@ -52,8 +52,7 @@ impl SetBreaker {
 
 fn seconds(field: &str, seconds: u32) -> Result<u32, Problem> {
     if !(1..=SECONDS_MAX).contains(&seconds) {
-        let detail = format!("{field}: must be between one second and one day, not {seconds} s");
-        return Err(Problem::bad_request(detail));
+        return invalid(format!("{field}: must be between one second and one day, not {seconds} s"));
     }
     Ok(seconds)
 }

@@ -1,8 +1,6 @@
 //! Requests that configure a waiting room, and the partner keys whose signed tokens an event accepts.
 //!
-//! The API calls a waiting room a *queue*. Visitors who join before the opening form the *lobby*, which is shuffled,
-//! optionally with a public random value (the *beacon*). An admitted visitor gets a *pass* to buy. A *lane* is a
-//! separate queue with its own share of admissions.
+//! The API calls a waiting room a *queue*.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::{Ceiling, milliseconds, parse_partner_key, parse_unix_ms};
 use crate::call::NewRoom;
 use crate::defaults;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 
 /// The settings of a new waiting room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -226,7 +224,7 @@ impl QueueOptions {
 }
 
 fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>, Problem> {
-    let refuse = |detail: String| Err(Problem::bad_request(format!("message: {detail}")));
+    let refuse = |detail: String| invalid(format!("message: {detail}"));
     if texts.len() > MESSAGE_LANGUAGES_MAX {
         return refuse(format!("can have at most {MESSAGE_LANGUAGES_MAX} languages"));
     }
@@ -252,16 +250,14 @@ fn read_message(texts: BTreeMap<String, String>) -> Result<Vec<(String, String)>
 fn check_limits(per_minute: Option<u32>, max_active: Option<u32>, hold_ms: u32) -> Result<(), Problem> {
     for (field, limit) in [("per_minute", per_minute), ("max_active", max_active)] {
         if limit == Some(0) {
-            return Err(Problem::bad_request(format!(
+            return invalid(format!(
                 "{field}: 0 admits nobody. For no limit, use null, or `none` with `onsale ctl queue set`. \
                  To stop admission, use `onsale ctl queue pause`"
-            )));
+            ));
         }
     }
     if hold_ms == 0 {
-        return Err(Problem::bad_request(
-            "hold_ms: 0 keeps admission at its slowest rate. Use 1 or more; the default is 250",
-        ));
+        return invalid("hold_ms: 0 keeps admission at its slowest rate. Use 1 or more; the default is 250");
     }
     Ok(())
 }
@@ -277,11 +273,10 @@ impl MoveQueue {
     pub fn into_domain(self) -> Result<(u64, u64), Problem> {
         let lobby_at = parse_unix_ms("lobby_at", &self.lobby_at)?;
         let opens_at = parse_unix_ms("opens_at", &self.opens_at)?;
-        if opens_at >= lobby_at {
-            Ok((lobby_at, opens_at))
-        } else {
-            Err(Problem::bad_request("opens_at: must not be before lobby_at"))
+        if opens_at < lobby_at {
+            return invalid("opens_at: must not be before lobby_at");
         }
+        Ok((lobby_at, opens_at))
     }
 }
 
@@ -349,20 +344,18 @@ pub enum TrustPurpose {
 
 impl Trust {
     pub fn into_domain(self) -> Result<(u32, Option<pass::Trust>), Problem> {
-        let trust = self.public_key.map(|text| {
-            let key = hex_field("public_key", &text)?;
-            let purpose = match self.purpose {
-                Some(TrustPurpose::Room) => pass::Purpose::Room,
-                Some(TrustPurpose::Enqueue) => pass::Purpose::Enqueue,
-                None => {
-                    let reason = "purpose: is required with a key. Choose `enqueue` for tokens that let visitors \
-                        join, or `room` for passes that skip the queue";
-                    return Err(Problem::bad_request(reason));
-                }
-            };
-            Ok(pass::Trust { key, purpose })
-        });
-        Ok((self.partner_id, trust.transpose()?))
+        let Some(text) = self.public_key else { return Ok((self.partner_id, None)) };
+        let key = hex_field("public_key", &text)?;
+        let purpose = match self.purpose {
+            Some(TrustPurpose::Room) => pass::Purpose::Room,
+            Some(TrustPurpose::Enqueue) => pass::Purpose::Enqueue,
+            None => {
+                let reason = "purpose: is required with a key. Choose `enqueue` for tokens that let visitors \
+                    join, or `room` for passes that skip the queue";
+                return invalid(reason);
+            }
+        };
+        Ok((self.partner_id, Some(pass::Trust { key, purpose })))
     }
 }
 

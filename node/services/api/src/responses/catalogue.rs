@@ -2,6 +2,7 @@
 //!
 //! The API calls such an issue a *matter*.
 
+use onsale_core::ids::SaleId;
 use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -24,7 +25,7 @@ pub struct CataloguePage {
 /// An event with statistics that can be up to two seconds old.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CatalogueEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     pub venue: String,
     pub organiser: String,
@@ -91,7 +92,7 @@ pub struct Matter {
     /// campaigns_paused.
     pub what: &'static str,
     pub count: u64,
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
@@ -109,7 +110,7 @@ impl From<pb::Event> for CatalogueEvent {
                 pb::EventPhase::Paused => "paused",
                 pb::EventPhase::Closed => "closed",
             },
-            event_id: event.event_id,
+            event_id: SaleId(event.event_id),
             name: event.name,
             venue: event.venue,
             organiser: event.organiser,

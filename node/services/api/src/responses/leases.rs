@@ -1,5 +1,6 @@
 //! Leases, which are seats that a box office can sell offline.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -7,7 +8,7 @@ use super::after_sale::CaseTicket;
 
 #[derive(Serialize, JsonSchema)]
 pub struct Leased {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// The event's name and its start in the venue's time.
     pub event: String,
     pub lease_id: String,

@@ -1,6 +1,4 @@
-//! The ledger's balances and postings.
-//!
-//! A *posting* is one balanced double-entry record, and a *leg* is its amount on one account, in minor units.
+//! The ledger's balances and postings. A *leg* is a posting's amount on one account, in minor units.
 
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -1,5 +1,6 @@
 //! Responses about moving an event from one Raft group to another.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventMoved")]
 pub struct Moved {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// Equal to `to_group` if the event was there already.
     pub from_group: u32,
     pub to_group: u32,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use onsale_core::ids::SaleId;
 use onsale_prices::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -53,7 +54,7 @@ pub struct ProviderFinding {
     pub account: String,
     pub kind: ProviderFindingKind,
     /// Null if the provider does not name the payment.
-    pub event_id: Option<u64>,
+    pub event_id: Option<SaleId>,
     pub order_id: Option<String>,
     /// The provider's ID for the charge.
     pub charge: String,

@@ -1,5 +1,6 @@
 //! The paged results of searches for orders and holds.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +10,7 @@ use super::seats::Place;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderRow {
     pub order_id: String,
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub hold_id: String,
     pub partner_id: u32,
     pub channel: u16,
@@ -30,7 +31,7 @@ pub struct OrderRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldRow {
     pub hold_id: String,
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub partner_id: u32,
     pub channel: u16,
     pub buyer: String,

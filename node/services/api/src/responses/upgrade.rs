@@ -1,5 +1,6 @@
 //! Responses with the progress of a cluster upgrade, and its effect on events.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,11 +64,10 @@ impl Upgrade {
     /// ID.
     pub fn complete_with(&mut self, other: Upgrade) {
         for event in other.events {
-            let events = &mut self.events;
-            if let Ok(index) = events.binary_search_by_key(&event.event_id, |it| it.event_id)
-                && !events[index].examined
+            if let Ok(index) = self.events.binary_search_by_key(&event.event_id, |it| it.event_id)
+                && !self.events[index].examined
             {
-                events[index] = event;
+                self.events[index] = event;
             }
         }
     }
@@ -75,7 +75,7 @@ impl Upgrade {
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AffectedEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// False if the sale is frozen or no replica responded in time. `changes` then has every change that may apply.
     pub examined: bool,

@@ -1,8 +1,8 @@
 //! Responses with a waiting room's status, and the public keys that verify its admission passes.
 //!
-//! Visitors who join before the opening form the *lobby*, which is shuffled, optionally with a public random value (the
-//! *beacon*). A *pass* lets an admitted visitor buy for a limited time.
+//! The API calls a waiting room a *queue*.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::requests::QueueLane;
 /// An event's waiting room, as reported by its leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Queue {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// gathering, awaits_beacon or open.
     pub phase: String,
     pub paused: bool,

@@ -45,16 +45,21 @@ pub fn admit_new_sections(policy: &str, before: &SeatMap, after: &SeatMap) -> St
     let Ok(file) = policy.parse::<DocumentMut>() else {
         return policy.into();
     };
-    let policy = admit_alike(policy, [before, after], &|it| !it.rows.is_empty());
+    let policy = admit_sections_of_kind(policy, before, after, &|it| !it.rows.is_empty());
     let Some(rows) = file.get("addition").and_then(Item::as_array_of_tables) else {
         return policy;
     };
     let add_ons = Names::new(rows.iter().filter_map(|row| row.get("section")?.as_str()));
-    admit_alike(&policy, [before, after], &|it| add_ons.find(&it.name).is_none())
+    admit_sections_of_kind(&policy, before, after, &|it| add_ons.find(&it.name).is_none())
 }
 
 /// Adds the new sections of a kind to the entry rules that name all earlier ones of that kind.
-fn admit_alike(policy: &str, [before, after]: [&SeatMap; 2], is_of_kind: &dyn Fn(&Section) -> bool) -> String {
+fn admit_sections_of_kind(
+    policy: &str,
+    before: &SeatMap,
+    after: &SeatMap,
+    is_of_kind: &dyn Fn(&Section) -> bool,
+) -> String {
     let added = after.sections.get(before.sections.len()..).unwrap_or_default();
     let [old, new] = [before.sections.as_slice(), added].map(|sections| {
         let alike = sections.iter().filter(|it| !it.retired && it.slot.is_none() && is_of_kind(it));

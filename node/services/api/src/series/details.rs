@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::SaleId;
 use onsale_domain::administration::series::Values;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +34,7 @@ pub struct SeriesDescription {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DateOverride {
-    pub event_id: u64,
+    pub event_id: SaleId,
     /// name, venue, address, kind, city or media; or title, description or names with a language, as in `title.en`.
     pub fields: Vec<String>,
 }
@@ -73,11 +74,9 @@ impl SharedDetails {
         Listing {
             kind: self.kind.clone(),
             city: self.city.clone(),
-            zone: String::new(),
             texts: self.texts.clone(),
             media: self.media.clone(),
-            draft: None,
-            draft_access: None,
+            ..Listing::default()
         }
     }
 

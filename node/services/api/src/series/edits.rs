@@ -1,5 +1,6 @@
 //! Edits that one request makes to several performances. Each has the body and the effect of a route for one event.
 
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -19,7 +20,7 @@ pub struct EditSeries {
 #[serde(deny_unknown_fields)]
 pub struct SeriesEdit {
     /// The IDs of the performances. Defaults to all.
-    pub events: Option<Vec<u64>>,
+    pub events: Option<Vec<SaleId>>,
     #[schemars(with = "EventEdit")]
     pub edit: Value,
 }
@@ -44,7 +45,7 @@ pub enum EventEdit {
 }
 
 impl EditSeries {
-    pub fn of(&self, event_id: u64) -> Vec<&SeriesEdit> {
+    pub fn of(&self, event_id: SaleId) -> Vec<&SeriesEdit> {
         let applies = |it: &&SeriesEdit| it.events.as_ref().is_none_or(|ids| ids.contains(&event_id));
         self.edits.iter().filter(applies).collect()
     }

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::calendar;
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::sets::set_of;
 use crate::time_zone::Zone;
 
@@ -66,9 +66,9 @@ impl Repetition {
     /// Returns all start times in Unix milliseconds, including `first_ms`.
     pub fn starts(&self, first_ms: i64, zone: &Zone) -> Result<BTreeSet<i64>, Problem> {
         if self.dates.len().max(self.except.len()) > PERFORMANCES_MAX || self.times.len() > TIMES_MAX {
-            return Err(Problem::bad_request(format!(
+            return invalid(format!(
                 "a rule can list at most {PERFORMANCES_MAX} dates, {PERFORMANCES_MAX} exceptions and {TIMES_MAX} times"
-            )));
+            ));
         }
         let mut times = calendar::times(&self.times)?;
         if times.is_empty() {
@@ -82,7 +82,7 @@ impl Repetition {
         let mut starts = match self.every.or(default) {
             Some(every) => self.expand(every, first_ms, zone, &times, is_included)?,
             None if has_rule_parts || self.dates.is_empty() => {
-                return Err(Problem::bad_request("every: specify day, week or month, or list only dates"));
+                return invalid("every: specify day, week or month, or list only dates");
             }
             None => set_of([first_ms]),
         };
@@ -95,10 +95,10 @@ impl Repetition {
             }
         }
         match starts.len() {
-            1 => Err(Problem::bad_request(format!(
+            1 => invalid(format!(
                 "the rule adds no performance to the one on {}. Check count, until and except",
                 zone.format_time(first_ms)
-            ))),
+            )),
             2..=PERFORMANCES_MAX => Ok(starts),
             _ => Err(too_many()),
         }
@@ -115,16 +115,14 @@ impl Repetition {
         let until = match &self.until {
             Some(text) => calendar::parse_bound("until", text, Time::MAX, zone)?,
             None if self.count.is_some() => DateTime::MAX,
-            None => {
-                return Err(Problem::bad_request("the rule has no end: specify count or until"));
-            }
+            None => return invalid("the rule has no end: specify count or until"),
         };
         let count = self.count.map_or(usize::MAX, |count| count as usize);
         // One more than the maximum is enough for the caller to refuse the rule.
         let count = count.min(PERFORMANCES_MAX + 1);
         let interval = i32::from(self.interval.unwrap_or(1));
         if interval == 0 {
-            return Err(Problem::bad_request("interval: must be at least 1"));
+            return invalid("interval: must be at least 1");
         }
         let (first, weekdays) = (zone.civil(first_ms), calendar::weekdays(&self.weekdays)?);
         // Whether the rule selects `day`, which is `days` after the first performance.

@@ -19,7 +19,7 @@ use super::rewrite::{keep_comments, rewrite};
 use super::values::{Notation, local_text};
 use super::{ChangeTerms, FileEdit, OnConflict, SalesWindow, Terms, TermsConflict, TermsError, TermsFile};
 use crate::performance::{self, Details};
-use crate::problem::{Problem, Reason};
+use crate::problem::{Problem, Reason, invalid};
 use crate::time_zone::Zone;
 use crate::{price_list, timestamp};
 
@@ -57,7 +57,6 @@ pub struct Draft {
     pub errors: Vec<TermsError>,
     pub conflicts: Vec<TermsConflict>,
     pub(super) list: Option<PriceList>,
-    /// The parsed policy.
     pub parsed_policy: Arc<Policy>,
     pub(super) details: SaleDetails,
 }
@@ -122,17 +121,13 @@ impl Saved {
 }
 
 impl Draft {
-    /// Refuses a draft that has a conflict or an error.
     pub fn check(&self) -> Result<(), Problem> {
         if let Some(conflict) = self.conflicts.first() {
             let detail = onsale_units::message!("terms.changed");
             return Err(Problem::new(Reason::Conflict, detail).with("setting", conflict.path.join(".")));
         }
         match self.errors.first() {
-            Some(error) => {
-                let detail = error.message.clone().prefixed(error.path.join("."));
-                Err(Problem::bad_request(detail))
-            }
+            Some(error) => invalid(error.message.clone().prefixed(error.path.join("."))),
             None => Ok(()),
         }
     }
@@ -270,10 +265,7 @@ impl Editor<'_> {
         let input = onsale_units::file::decode(input.as_bytes())
             .map_err(|cause| Problem::bad_request(format!("{part}: {cause}")))?;
         if input.len().max(edit.base.len()) > onsale_prices::BYTES_MAX {
-            return Err(Problem::bad_request(format!(
-                "{part}: a file can be at most {} bytes",
-                onsale_prices::BYTES_MAX
-            )));
+            return invalid(format!("{part}: a file can be at most {} bytes", onsale_prices::BYTES_MAX));
         }
         let text = match &edit.values {
             Some(values) => rewrite(&input, &Value::Object(values.clone()), &mut self.notation),

@@ -1,7 +1,4 @@
 //! Shows the effect of unsaved terms on an example order, using the code that prices, refunds and admits real orders.
-//!
-//! *Terms* are an event's price list, policy and sales window. A `TicketClass` is the ticket being scanned, and an
-//! `EntryViolation` is a reason to refuse it.
 
 use std::sync::Arc;
 
@@ -98,6 +95,7 @@ impl Draft {
         let slots = &self.parsed_policy.inventory.slots;
         let slot = slots.iter().find(|slot| Some(slot.section) == section);
         let starts_ms = slot.map(|it| it.starts_ms).or(schedule.starts_at_ms);
+
         // On a line, the example travels from the first stop to the last.
         let line = self.parsed_policy.inventory.line.as_ref();
         let fare = line
@@ -119,6 +117,7 @@ impl Draft {
             codes: Vec::from_iter(order.code.clone()),
             ..QuoteRequest::default()
         };
+
         let kind = onsale_prices::lowercase_non_ascii(order.tickets.first().map_or("", String::as_str));
         let list = self.list.clone().filter(|_| !request.tickets.is_empty());
         let ticket = TicketClass { kind: &kind, section };
@@ -143,7 +142,9 @@ impl Draft {
 
 impl UnpricedExample {
     pub fn finish(mut self, sale: Option<&Sale>) -> Examples {
-        if let Some(Err(QuoteError(detail))) = self.order.take().map(|order| self.price(&order?, sale)) {
+        if let Some(order) = self.order.take()
+            && let Err(QuoteError(detail)) = order.and_then(|order| self.price(&order, sale))
+        {
             self.examples.refusal = Some(detail);
         }
         self.examples
@@ -187,10 +188,10 @@ fn section_of(saved: &Saved, category: &str) -> Option<u16> {
 
 /// Simulates scanning a ticket early, on time and late, and then twice more after the on-time entry.
 fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec<ExampleScan> {
-    let scan = |at_ms, is_exit| Scan { at_ms, is_exit, ..Scan::default() };
+    let entry = |at_ms| Scan { at_ms, ..Scan::default() };
     let simulate = |visit, at_ms, history: &[Scan]| {
         let mut door = String::new();
-        let result = match policy.evaluate(ticket, history, &scan(at_ms, false), &[]) {
+        let result = match policy.evaluate(ticket, history, &entry(at_ms), &[]) {
             Ok(()) | Err(EntryViolation::ReservedDoor) => "admitted",
             // The simulated scan names no door, so report the required doors instead of a refusal.
             Err(EntryViolation::Door { rule }) => {
@@ -209,7 +210,7 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
     };
     // "On time" is 15 minutes before the start, or when entry opens if that is later.
     let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
-    if let Err(EntryViolation::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false), &[]) {
+    if let Err(EntryViolation::Early { from_ms }) = policy.evaluate(ticket, &[], &entry(at_ms), &[]) {
         at_ms = from_ms;
     }
     let early_ms = at_ms.saturating_sub(105 * MINUTE_MS);
@@ -218,7 +219,7 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
     let mut scans = Vec::from(arrivals.map(|at_ms| simulate("arrives", at_ms, &[])));
     // If the on-time scan admits, try again while the visitor is inside, and once more after an exit.
     if scans[1].result == "admitted" {
-        let history = [scan(at_ms, false), scan(at_ms + 75 * MINUTE_MS, true)];
+        let history = [entry(at_ms), Scan { is_exit: true, ..entry(at_ms + 75 * MINUTE_MS) }];
         scans.push(simulate("again", at_ms + 5 * MINUTE_MS, &history[..1]));
         scans.push(simulate("returns", at_ms + 90 * MINUTE_MS, &history));
     }

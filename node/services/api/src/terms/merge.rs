@@ -31,8 +31,8 @@ impl Merge {
         // A row that both sides added, or whose kind differs, is merged as a unit, because its keys must not be mixed.
         let is_row = matches!(path, [_, "type" | "rule" | "fee" | "question", _]);
         let is_atomic = is_row && (base.is_null() || edited["kind"] != saved["kind"]);
-        if !is_atomic && let (Value::Object(ours), Value::Object(theirs)) = (edited, saved) {
-            let keys = set_of(ours.keys().chain(theirs.keys()));
+        if !is_atomic && let (Value::Object(edited_table), Value::Object(saved_table)) = (edited, saved) {
+            let keys = set_of(edited_table.keys().chain(saved_table.keys()));
             let fields = keys.into_iter().map(|key| {
                 let path = [path, &[key.as_str()]].concat();
                 let merged = self.merge(&path, versions.map(|table| &table[key]));

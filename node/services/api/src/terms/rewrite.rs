@@ -187,16 +187,10 @@ impl Notation<'_> {
         {
             return time.into();
         }
+        let is_identifier =
+            matches!(path, [.., "id" | "name" | "codes" | "section" | "sections" | "includes" | "with" | "stops"]);
         match text.parse::<i64>() {
-            Ok(number)
-                if number.to_string() == text
-                    && !matches!(
-                        path,
-                        [.., "id" | "name" | "codes" | "section" | "sections" | "includes" | "with" | "stops"]
-                    ) =>
-            {
-                number.into()
-            }
+            Ok(number) if number.to_string() == text && !is_identifier => number.into(),
             _ => text.into(),
         }
     }

@@ -116,8 +116,7 @@ impl<'a> Notation<'a> {
             DeValue::Datetime(time) => time.to_string(),
         };
         Value::String(match path {
-            ["rule" | "fee" | "entry", "types"] | ["returns", "never"] => self.types.resolve(&text),
-            ["question", "types"] => self.types.resolve(&text),
+            ["rule" | "fee" | "entry" | "question", "types"] | ["returns", "never"] => self.types.resolve(&text),
             ["question", "kind" | "per"] => text.to_lowercase(),
             [_, "sections"] | ["pass" | "addition", _] | ["tables"] => self.sections.resolve(&text),
             ["rule", "kind"] | ["fee", "per"] | ["entry", "times"] | ["transfer"] => text.to_lowercase(),

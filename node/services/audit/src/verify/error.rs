@@ -30,15 +30,9 @@ pub enum VerifyError {
     Misplaced { log: String, number: u64, line: u64, found: String },
     #[error("record {number} of {log:?} was added: no signature covers line {line}")]
     Added { log: String, number: u64, line: u64 },
-    #[error(
-        "record {number} of {log:?} is missing: the log is truncated ({size} records were \
-         signed)"
-    )]
+    #[error("record {number} of {log:?} is missing: the log is truncated ({size} records were signed)")]
     Cut { log: String, number: u64, size: u64 },
-    #[error(
-        "records {first} to {last} of {log:?} do not match {said_by}: at least one was \
-         rewritten"
-    )]
+    #[error("records {first} to {last} of {log:?} do not match {said_by}: at least one was rewritten")]
     Rewritten { log: String, first: u64, last: u64, said_by: String },
     #[error("the audit log {0:?} was signed but is missing")]
     Dropped(String),

@@ -16,7 +16,6 @@ const KEY_CODES: [&str; 4] =
 const SPENT_CODES: [&str; 4] =
     ["timeout-or-duplicate", "expired-input-response", "already-seen-response", "invalid-or-already-seen-response"];
 
-/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     Passed,

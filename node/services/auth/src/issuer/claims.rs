@@ -33,7 +33,7 @@ impl Claims {
         } else if !list(&self.aud).contains(&Value::from(audience)) {
             Err(Refused::OtherAudience)
         } else if self.exp + LEEWAY_S <= now_s {
-            Err(Refused::Ended)
+            Err(Refused::Expired)
         } else if self.nbf.is_some_and(|nbf| nbf > now_s + LEEWAY_S) {
             Err(Refused::NotYet)
         } else {
@@ -48,8 +48,7 @@ impl Claims {
             let first = self.more.get(steps.next()?)?;
             steps.try_fold(first, |object, step| object.get(step))
         };
-        let value = self.more.get(name).or_else(nested);
-        value.map(list).unwrap_or_default()
+        self.more.get(name).or_else(nested).map(list).unwrap_or_default()
     }
 
     /// Takes a claim from another token of the same sign-in, unless it already has a value.

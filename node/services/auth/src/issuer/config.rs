@@ -59,7 +59,6 @@ impl IssuerConfig {
 
     /// Returns the name on the sign-in button, which defaults to the issuer's host.
     pub fn label(&self) -> &str {
-        let host = self.issuer.split('/').nth(2);
-        host.filter(|_| self.name.is_empty()).unwrap_or(&self.name)
+        self.issuer.split('/').nth(2).filter(|_| self.name.is_empty()).unwrap_or(&self.name)
     }
 }

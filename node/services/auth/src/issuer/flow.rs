@@ -269,12 +269,8 @@ impl Client {
         }
         let body: Value = serde_json::from_str(&text).unwrap_or_default();
         match body["error"].as_str() {
-            Some("invalid_client" | "unauthorized_client") => {
-                bail!(message!("team.client"))
-            }
-            Some("invalid_grant") => {
-                bail!("the provider's code has expired or was already used. Try again")
-            }
+            Some("invalid_client" | "unauthorized_client") => bail!(message!("team.client")),
+            Some("invalid_grant") => bail!("the provider's code has expired or was already used. Try again"),
             _ => bail!(message!("team.status", url, response.status().as_u16())),
         }
     }

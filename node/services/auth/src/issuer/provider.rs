@@ -12,7 +12,7 @@ static RING: CryptoProvider = CryptoProvider {
         if algorithm.family() != key.family() {
             return Err(ErrorKind::InvalidAlgorithm.into());
         }
-        Ok(Box::new(RingVerifier(*algorithm, key.clone())))
+        Ok(Box::new(RingVerifier { algorithm: *algorithm, key: key.clone() }))
     },
     key_utils: KeyUtils::new_unimplemented(),
 };
@@ -21,17 +21,20 @@ pub(super) fn install() {
     let _already_installed = RING.install_default();
 }
 
-struct RingVerifier(Algorithm, DecodingKey);
+struct RingVerifier {
+    algorithm: Algorithm,
+    key: DecodingKey,
+}
 
 impl JwtVerifier for RingVerifier {
     fn algorithm(&self) -> Algorithm {
-        self.0
+        self.algorithm
     }
 }
 
 impl Verifier<Vec<u8>> for RingVerifier {
     fn verify(&self, message: &[u8], signature: &Vec<u8>) -> Result<(), Error> {
-        let verified = match (self.0, self.1.kind()) {
+        let verified = match (self.algorithm, self.key.kind()) {
             (algorithm, DecodingKeyKind::RsaModulusExponent { n, e }) => {
                 let scheme = match algorithm {
                     Algorithm::RS256 => &schemes::RSA_PKCS1_2048_8192_SHA256,

@@ -58,8 +58,7 @@ impl Issuers {
         self.clients().find(|config| token.is_for(&config.fingerprint()))?;
         let (actor, roles, organiser): (String, String, Option<String>) = serde_json::from_str(fields).ok()?;
         let roles = Roles::new(roles.split('+').filter_map(Role::read))?;
-        let organiser = organiser.map(Into::into);
-        Some(Identity::external(&actor, roles, organiser, token.ends_ms))
+        Some(Identity::external(&actor, roles, organiser.map(Into::into), token.ends_ms))
     }
 }
 

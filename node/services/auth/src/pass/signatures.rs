@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::hash::BuildHasher as _;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
 use ed25519_dalek::{Signature, Signer as _, SigningKey};
 use onsale_units::lock;
@@ -19,18 +19,24 @@ static RECENT: Mutex<Recent> = Mutex::new(Recent { key: None, slots: BTreeMap::n
 struct Recent {
     /// Deriving a key costs as much as a signature.
     key: Option<Arc<SigningKey>>,
-    slots: BTreeMap<u64, ([u8; 32], String, Signature)>,
+    slots: BTreeMap<u64, Signed>,
+}
+
+struct Signed {
+    public: [u8; 32],
+    text: String,
+    signature: Signature,
 }
 
 pub fn sign(secret: &[u8; 32], text: &str) -> Signature {
-    let known = recent().key.clone().filter(|key| key.as_bytes()[..].ct_eq(&secret[..]).into());
+    let known = lock(&RECENT).key.clone().filter(|key| key.as_bytes()[..].ct_eq(&secret[..]).into());
     let key = known.unwrap_or_else(|| Arc::new(SigningKey::from_bytes(secret)));
     let public = key.verifying_key().to_bytes();
     find(&public, text).unwrap_or_else(|| {
         let signature = key.sign(text.as_bytes());
-        let mut recent = recent();
+        let mut recent = lock(&RECENT);
         recent.key = Some(key);
-        recent.slots.insert(slot(text), (public, text.to_owned(), signature));
+        recent.slots.insert(slot(text), Signed { public, text: text.to_owned(), signature });
         signature
     })
 }
@@ -41,17 +47,13 @@ pub(crate) fn was_made_here(public: &[u8; 32], text: &str, signature: &Signature
 }
 
 fn find(public: &[u8; 32], text: &str) -> Option<Signature> {
-    let recent = recent();
-    let (signer, signed, signature) = recent.slots.get(&slot(text))?;
-    (signer == public && signed == text).then_some(*signature)
+    let recent = lock(&RECENT);
+    let signed = recent.slots.get(&slot(text))?;
+    (signed.public == *public && signed.text == text).then_some(signed.signature)
 }
 
 fn slot(text: &str) -> u64 {
     foldhash::quality::FixedState::default().hash_one(text) % SLOTS
-}
-
-fn recent() -> MutexGuard<'static, Recent> {
-    lock(&RECENT)
 }
 
 #[cfg(test)]

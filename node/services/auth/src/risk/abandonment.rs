@@ -1,7 +1,5 @@
-//! The risk rule for buyers who abandon most of their holds, and so block seats for others. It remembers only recent
-//! buyers, and only holds that ended while this node was running.
-//!
-//! Such a buyer gets `Verdict::Prove`, a challenge before joining a waiting room. Others get `Verdict::Welcome`.
+//! The risk rule for buyers who abandon most of their holds, and so block seats for others: they must solve a
+//! challenge to join a waiting room. It remembers only recent buyers, and only holds that ended while this node ran.
 
 use std::sync::Mutex;
 
@@ -60,18 +58,18 @@ impl Abandonment {
 
     pub fn score(&self, partner: PartnerId, visitor: VisitorId) -> Verdict {
         if !self.is_on {
-            return Verdict::Welcome;
+            return Verdict::Allow;
         }
         let table = lock(&self.holds);
         let Some(Holds { ordered, abandoned }) = table.get(&(partner, visitor.0)) else {
-            return Verdict::Welcome;
+            return Verdict::Allow;
         };
         let all = u64::from(*ordered) + u64::from(*abandoned);
         let is_too_many = u64::from(*abandoned) * 100 > all * u64::from(self.percent_max);
         if *abandoned >= self.count_min && is_too_many {
-            Verdict::Prove { hardness: hardness_for(*abandoned / self.count_min) }
+            Verdict::Challenge { hardness: hardness_for(*abandoned / self.count_min) }
         } else {
-            Verdict::Welcome
+            Verdict::Allow
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The risk rule that counts an event's joins from each *source*, which is an IP address or a device.
 //!
-//! Within the limit, a visitor is `Welcome`. Above it they must solve a challenge (`Prove`), and far above it they also
-//! join a slower priority class (`Slow`).
+//! Above the limit, a visitor must solve a challenge. Far above it, they also join a slower priority class.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -38,21 +37,21 @@ impl JoinRate {
         JoinRate { per_min, slow_beyond, windows: Mutex::new(GenerationalCache::new(SOURCES_MAX)) }
     }
 
-    /// Counts and scores a join. One without a source is always welcome.
+    /// Counts and scores a join. One without a source is always allowed.
     pub fn score(&self, event: SaleId, source: Option<u128>, now: Instant) -> Verdict {
         let Some(source) = source.filter(|_| self.per_min > 0) else {
-            return Verdict::Welcome;
+            return Verdict::Allow;
         };
         let joins = self.count((event, source), now);
         if joins <= self.per_min {
-            return Verdict::Welcome;
+            return Verdict::Allow;
         }
         let times = joins / self.per_min;
         let hardness = hardness_for(times);
         if self.slow_beyond > 0 && times >= self.slow_beyond {
-            Verdict::Slow { hardness }
+            Verdict::Demote { hardness }
         } else {
-            Verdict::Prove { hardness }
+            Verdict::Challenge { hardness }
         }
     }
 

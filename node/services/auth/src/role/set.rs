@@ -10,15 +10,14 @@ use super::{Right, Role};
 const WIDEST_FIRST: [Role; Role::ALL.len()] =
     [Role::Operator, Role::Organiser, Role::Auditor, Role::BoxOffice, Role::Sre, Role::Scanner, Role::Partner];
 
-/// A set of roles that is never empty.
+/// A bit set of roles that is never empty.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Roles(u8);
 
 impl Roles {
     /// Returns `None` if there are no roles.
     pub fn new(roles: impl IntoIterator<Item = Role>) -> Option<Roles> {
-        let sets = roles.into_iter().map(Roles::from);
-        sets.reduce(|all, next| Roles(all.0 | next.0))
+        roles.into_iter().map(Roles::from).reduce(|all, next| Roles(all.0 | next.0))
     }
 
     /// Reads the roles of a stored key.
@@ -30,8 +29,7 @@ impl Roles {
     /// Replaces the roles of a stored key.
     pub fn write(self, access: &mut Access) {
         access.role = self.widest().to_stored().into();
-        let others = self.iter().skip(1);
-        access.more_roles = others.map(|role| role.to_stored().into()).collect();
+        access.more_roles = self.iter().skip(1).map(|role| role.to_stored().into()).collect();
     }
 
     /// Lists the roles, the widest first.
@@ -63,7 +61,7 @@ impl Roles {
 
     /// Returns whether the caller may invite, change and remove somebody who has all these roles.
     pub fn may_manage(self, others: Roles) -> bool {
-        others.iter().all(|other| self.iter().any(|role| role.may_dismiss(other)))
+        others.iter().all(|other| self.iter().any(|role| role.may_revoke(other)))
     }
 
     /// Returns whether the caller may change orders only as a box office, and so may be limited to one partner's.

@@ -21,8 +21,7 @@ pub fn repeat(events: &mut Events<'_>, later: &mut Events<'_>) -> anyhow::Result
         let (Some(sale), Some(last)) = (events.get_mut(actor)?, later.get(actor)?) else {
             continue;
         };
-        let records = last.protocol().transactions();
-        let mut records = Vec::from_iter(records.filter(|(id, _)| open.contains(id)));
+        let mut records = Vec::from_iter(last.protocol().transactions().filter(|(id, _)| open.contains(id)));
         records.sort_by_key(|(_, it)| it.changed.number);
         for (id, record) in records {
             if record.status == Status::Committed {
@@ -38,9 +37,10 @@ pub fn repeat(events: &mut Events<'_>, later: &mut Events<'_>) -> anyhow::Result
 /// Adds placeholders for the orders that were placed after the restore point, but before this transaction's.
 fn reserve_earlier_numbers(sale: &mut Sale, last: &Sale, record: &Transaction) -> anyhow::Result<()> {
     let mut orders = record.plan.orders().into_iter();
-    let own = orders.find(|(event, order)| *event == record.actor && sale.order(*order).is_none());
+    let new_order = orders.find(|(event, order)| *event == record.actor && sale.order(*order).is_none());
     let next = sale.orders_placed();
-    let number = own.and_then(|(_, order)| (next..last.orders_placed()).find(|it| last.nth_order(*it) == Some(order)));
+    let number =
+        new_order.and_then(|(_, order)| (next..last.orders_placed()).find(|it| last.nth_order(*it) == Some(order)));
     if let Some(number) = number.filter(|number| *number > next) {
         let mut state = sale.export();
         state.orders.extend((next..number).map(|it| placeholder(it, sale.now_ms())));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use onsale_api::gap::Recorded;
 use onsale_api::text::id_text;
-use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 
 use super::events::Events;
@@ -19,7 +19,7 @@ use crate::reapply::{Choices, Recording};
 use crate::rewind;
 
 /// The orders in conflict, each with the event that has refused it.
-type Refused = BTreeMap<u128, u64>;
+type Refused = BTreeMap<u128, SaleId>;
 
 /// Merges all recordings, cancels the sections that were cancelled later, brings each bank book back, and runs the
 /// resolver. An event with a conflict stays paused, and the bookings then stay undone.
@@ -27,26 +27,27 @@ pub(crate) fn run(restore: &mut RestoreState, report: &mut CarriedOver) -> anyho
     let mut refused = Refused::new();
     // An exchange or a season ticket comes back in all of its events or in none, so a new conflict starts it over.
     let (mut events, conflicts) = loop {
-        let (mut events, mut conflicts, known) = (Events::new(&restore.groups), BTreeMap::new(), refused.len());
+        let (mut events, mut conflicts) = (Events::new(&restore.groups), BTreeMap::new());
+        let refused_before = refused.len();
         report.reinstated = 0;
         for recorded in &report.recordings {
             let (count, conflict) = merge(&mut events, recorded, &mut refused)?;
             report.reinstated += count;
             conflicts.extend(conflict.map(|it| (recorded.event_id, it)));
         }
-        if refused.len() == known {
+        if refused.len() == refused_before {
             break (events, conflicts);
         }
     };
-    for (event, sections) in restore.cancelled_sections.iter().filter(|(it, _)| !conflicts.contains_key(it)) {
-        if let Some(sale) = events.get_mut(SaleId(*event))? {
+    for (event, sections) in restore.cancelled_sections.iter().filter(|(it, _)| !conflicts.contains_key(*it)) {
+        if let Some(sale) = events.get_mut(*event)? {
             cancel_sections(sale, sections);
         }
     }
     let books = if conflicts.is_empty() { std::mem::take(&mut report.later_books) } else { BTreeMap::new() };
     for (id, later) in &books {
         // Reinstated orders keep the names of their bookings, so none counts again.
-        if let Some(sale) = events.get_mut(SaleId(*id))? {
+        if let Some(sale) = events.get_mut(*id)? {
             let mut state = sale.export();
             if let Some(organiser) = &mut state.extensions.organiser {
                 Arc::make_mut(organiser).bank = Arc::clone(&later.bank);
@@ -79,7 +80,7 @@ fn merge(
     let (event, recording) = (recorded.event_id, Recording::decode(&recorded.recording)?);
     let skipped = BTreeSet::from_iter(refused.iter().filter(|(_, by)| **by != event).map(|(id, _)| *id));
     let dependent = skipped.iter().map(|id| id_text(*id)).find(|id| recorded.ids.contains(id));
-    let Some(sale) = events.get_mut(SaleId(event))? else {
+    let Some(sale) = events.get_mut(event)? else {
         return Ok((0, Some("it is frozen".into())));
     };
     let choices = Choices { skipped, allows_new_codes: false };
@@ -96,12 +97,12 @@ fn merge(
         refused.entry(id.0).or_insert(event);
     }
     *sale = merged;
-    let own = report.unfit.iter().next().map(|(id, reason)| format!("order {}: {reason}", id_text(id.0)));
-    let conflict = own.or_else(|| Some(format!("order {} has a conflict in another event", dependent?)));
+    let conflict =
+        report.first_conflict().or_else(|| Some(format!("order {} has a conflict in another event", dependent?)));
     if conflict.is_some() {
         let mut state = sale.export();
         rewind::pause_until_reinstated(&mut state);
         *sale = Sale::restore(state)?;
     }
-    Ok((report.changed.iter().filter(|id| **id != OrderId(0)).count(), conflict))
+    Ok((report.changed_orders(), conflict))
 }

@@ -1,14 +1,15 @@
-//! Runs the resolver offline, in place of the leaders. It does no I/O and reads no clock.
+//! Runs the *resolver* offline, in place of the leaders: it delivers the messages between actors until their unfinished
+//! transactions have ended. It does no I/O and reads no clock.
 //!
 //! Each actor stays at its own log time, so no hold expires and no deadline passes. Messages for a peer that cannot take
 //! them now, such as the directory, stay queued for the restored cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use onsale_api::transactions::{AffectedOrder, DiscrepancyView, name_work};
 use onsale_core::features::Feature;
-use onsale_core::ids::{PartnerId, SaleId};
+use onsale_core::ids::SaleId;
 use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
 use onsale_domain::command::{Message, Service};
@@ -16,7 +17,7 @@ use onsale_domain::protocol::{Batch, Channel, DIRECTORY, Packet, Status, Transac
 use onsale_domain::sale::extensions::Extensions;
 
 use super::events::Events;
-use crate::carry_over::apply;
+use crate::carry_over::{OPERATOR, apply};
 
 /// The restored cluster begins any rounds of season tickets that are still due after this many.
 const ROUNDS_MAX: usize = 1_000;
@@ -34,7 +35,7 @@ struct Run<'a, 'b> {
 }
 
 /// Resolves what happened since `since_ms`, and returns notes for the operator.
-pub fn run(actors: &mut Events<'_>, since_ms: u64, now_ms: u64) -> anyhow::Result<Vec<String>> {
+pub fn run(actors: &mut Events<'_>, since_ms: u64, now_ms: u64) -> Result<Vec<String>> {
     let (empty, mut epoch) = (Extensions::default(), now_ms);
     let involved = actors.find(|it| {
         *it.extensions() != empty || it.can_advance_seasons() || it.import_command_due(u64::MAX).is_some()
@@ -71,37 +72,37 @@ fn priority_of(packet: &Packet) -> u64 {
 impl Run<'_, '_> {
     /// Starts the actor's resolver once, and returns whether it can take part. Even one that has nothing to restate needs
     /// the new epoch, or its replies would look like the packets that it has lost.
-    fn start(&mut self, actor: SaleId) -> anyhow::Result<bool> {
-        let sale = self.actors.get_mut(actor)?;
-        let Some(sale) = sale.filter(|it| it.has(Feature::Protocol)) else {
+    fn start(&mut self, actor: SaleId) -> Result<bool> {
+        let Some(sale) = self.actors.get_mut(actor)?.filter(|it| it.has(Feature::Protocol)) else {
             return Ok(false);
         };
         if self.started.insert(actor) {
             self.open.extend(sale.protocol().open.keys().map(|id| (*id, actor)));
-            let (epoch, since_ms) = (self.epoch, self.since_ms);
-            self.apply(actor, Service::Resolve { epoch, since_ms })?;
+            self.apply(actor, Service::Resolve { epoch: self.epoch, since_ms: self.since_ms })?;
         }
         Ok(true)
     }
 
     /// Delivers the first packet of a channel, if it still has this priority.
-    fn deliver(&mut self, priority: u64, from: SaleId, to: SaleId) -> anyhow::Result<()> {
+    fn deliver(&mut self, priority: u64, from: SaleId, to: SaleId) -> Result<()> {
         let first = self.actors.get(from)?.and_then(|it| it.protocol().outgoing.get(&to)?.front());
         let Some(packet) = first.filter(|it| priority_of(it) == priority).cloned() else {
             return Ok(());
         };
         let batch = Batch { from, to, packets: vec![packet] };
-        if self.start(to)? {
+        let is_gone = if self.start(to)? {
             self.apply(to, batch.delivery())?;
-            self.apply(from, batch.acknowledgement(false))?;
+            false
         } else if to != DIRECTORY && !to.is_organiser() && self.actors.get(to)?.is_none() {
-            self.apply(from, batch.acknowledgement(true))?;
-        }
-        Ok(())
+            true
+        } else {
+            return Ok(());
+        };
+        self.apply(from, batch.acknowledgement(is_gone))
     }
 
     /// Begins the rounds of season tickets that are due, and returns whether there were any.
-    fn advance_seasons(&mut self) -> anyhow::Result<bool> {
+    fn advance_seasons(&mut self) -> Result<bool> {
         let mut has_advanced = false;
         for actor in self.started.clone() {
             if self.actors.get(actor)?.is_some_and(Sale::can_advance_seasons) {
@@ -112,7 +113,7 @@ impl Run<'_, '_> {
         Ok(has_advanced)
     }
 
-    fn apply(&mut self, actor: SaleId, command: Service) -> anyhow::Result<()> {
+    fn apply(&mut self, actor: SaleId, command: Service) -> Result<()> {
         let Some(sale) = self.actors.get_mut(actor)? else {
             return Ok(());
         };
@@ -131,7 +132,7 @@ impl Run<'_, '_> {
     }
 
     /// Releases the imports that no transaction has reached, and returns the notes.
-    fn finish(self) -> anyhow::Result<Vec<String>> {
+    fn finish(self) -> Result<Vec<String>> {
         let mut notes = Vec::new();
         for (id, actor) in self.open {
             let record = self.actors.get(actor)?.and_then(|it| it.protocol().transaction(id));
@@ -139,8 +140,7 @@ impl Run<'_, '_> {
                 let work = name_work(it.plan.work.name(), &AffectedOrder::list(&it.plan.orders()));
                 let mut note = format!("{work} was in progress, and is now {}", it.status.name());
                 if it.status == Status::Committed {
-                    note += ". If it sold any, send the tickets again, \
-                        because their codes may have changed";
+                    note += ". If it sold any, send the tickets again, because their codes may have changed";
                 }
                 note
             }));
@@ -151,8 +151,7 @@ impl Run<'_, '_> {
             {
                 apply_with_imports(sale, actor, abort)?;
                 notes.push(format!(
-                    "an unfinished import into event {} is undone. Import the file again, after any `orders reinstate`",
-                    actor.0
+                    "an unfinished import into event {actor} is undone. Import the file again, after any `orders reinstate`"
                 ));
             }
             if let Some(sale) = self.actors.get(actor)? {
@@ -172,11 +171,11 @@ fn acknowledged_peer(command: &Service) -> Option<SaleId> {
 }
 
 /// Applies a command, and then the rows of an import that it has decided.
-fn apply_with_imports(sale: &mut Sale, actor: SaleId, command: Service) -> anyhow::Result<()> {
+fn apply_with_imports(sale: &mut Sale, actor: SaleId, command: Service) -> Result<()> {
     let mut next = Some(command);
     while let Some(command) = next {
-        let outcome = apply(sale, PartnerId(0), command.into());
-        ensure!(matches!(outcome, Outcome::Done(_)), "cannot resolve the work of actor {}: {outcome:?}", actor.0);
+        let outcome = apply(sale, OPERATOR, command.into());
+        ensure!(matches!(outcome, Outcome::Done(_)), "cannot resolve the work of actor {actor}: {outcome:?}");
         next = sale.import_command_due(0);
     }
     Ok(())

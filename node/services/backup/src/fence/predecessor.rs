@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, thread};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_cluster::witness::Succession;
 use onsale_map::{DataDirs, NodeId};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ use crate::{BackupConfig, Store, claim, generations, now_ms};
 
 pub(crate) const PREDECESSOR_FILE: &str = "predecessor.json";
 
-/// A cluster that runs rewrites a head within one and a half rounds of shipping.
+/// A running cluster rewrites a *head*, a node's progress record, within one and a half rounds of shipping.
 const QUIET_ROUNDS: u64 = 2;
 const QUIET_MS_MIN: u64 = 1_000;
 
@@ -57,7 +57,7 @@ pub enum Replacement {
 
 impl Predecessor {
     /// Reads what the first start compares the store with. `restored` is the generation that is being restored.
-    pub(crate) fn observe(restored: &Store, is_in_place: bool) -> anyhow::Result<Predecessor> {
+    pub(crate) fn observe(restored: &Store, is_in_place: bool) -> Result<Predecessor> {
         let mut address = restored.address()?;
         address.to = generations::split(&address.to).0.to_owned();
         let store = Store::open(&address)?;
@@ -73,7 +73,7 @@ impl Predecessor {
         })
     }
 
-    fn read(data_dir: &Path) -> anyhow::Result<Option<Predecessor>> {
+    fn read(data_dir: &Path) -> Result<Option<Predecessor>> {
         let path = data_dir.join(PREDECESSOR_FILE);
         let bytes = match fs::read(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -85,7 +85,7 @@ impl Predecessor {
     }
 
     /// Changes the note atomically. It keeps its owner, who is not the caller if that is root.
-    fn change(data_dir: &Path, change: impl FnOnce(&mut Predecessor)) -> anyhow::Result<bool> {
+    fn change(data_dir: &Path, change: impl FnOnce(&mut Predecessor)) -> Result<bool> {
         let Some(mut note) = Predecessor::read(data_dir)? else {
             return Ok(false);
         };
@@ -102,7 +102,7 @@ impl Predecessor {
 
     /// Returns whether the old cluster has written since the restore. Once this node may have sold, restoring again is no
     /// remedy, so only a cluster that writes now counts.
-    fn has_written(&self, store: &Store, quiet_ms: u64) -> anyhow::Result<bool> {
+    fn has_written(&self, store: &Store, quiet_ms: u64) -> Result<bool> {
         let heads = read_heads(store)?;
         if !self.has_started && heads != self.heads {
             return Ok(true);
@@ -111,15 +111,15 @@ impl Predecessor {
         thread::sleep(Duration::from_millis(quiet_ms.saturating_sub(quiet_for_ms)));
         let later = read_heads(store)?;
         // By now, a node that has started may write to a later generation itself.
-        Ok(later
-            .iter()
-            .any(|(name, it)| heads.get(name) != Some(it) && (!self.has_started || self.heads.contains_key(name))))
+        let is_old_head = |name: &String| !self.has_started || self.heads.contains_key(name);
+        Ok(later.iter().any(|(name, checksum)| heads.get(name) != Some(checksum) && is_old_head(name)))
     }
 
-    fn replace(&self, own: (NodeId, u64), quiet_ms: u64, data_dir: &Path) -> anyhow::Result<Replacement> {
+    fn replace(&self, own: (NodeId, u64), quiet_ms: u64, data_dir: &Path) -> Result<Replacement> {
         let store = Store::open(&self.store)?;
         let succession = Succession { successors: [own].into(), replaced: self.dirs.clone() };
-        let ask = |reason: &str| {
+        let fenced_off = || if self.is_confirmed { Replacement::Confirmed } else { Replacement::Quiet };
+        let needs_confirmation = |reason: &str| {
             Ok(Replacement::NeedsConfirmation(format!(
                 "this data directory was restored from {store}, and {reason}. To make this node the one that sells and \
                  stop that cluster for good, run `onsale confirm-replacement {}` and start again. For a test copy, \
@@ -132,28 +132,30 @@ impl Predecessor {
             let newest = chain.newest.clone().unwrap_or_default();
             // After a crash, the fence may be there already. If a later one names this node, the node will find it.
             if newest.successors.contains(&own) || newest.replaced.contains(&own) {
-                return Ok(if self.is_confirmed { Replacement::Confirmed } else { Replacement::Quiet });
+                return Ok(fenced_off());
             }
             if !self.is_confirmed {
                 if chain.length > self.accepted_fences && newest.successors.is_disjoint(&self.dirs) {
-                    return ask("another cluster has already replaced the one in that backup, and may have sold since");
+                    return needs_confirmation(
+                        "another cluster has already replaced the one in that backup, and may have sold since",
+                    );
                 }
                 if self.has_written(&store, quiet_ms)? {
-                    return ask(
+                    return needs_confirmation(
                         "the old cluster has written to that backup since. It may still be selling, and this node lacks \
                          its latest orders. To keep them, stop it and restore again",
                     );
                 }
             }
             if chain.append(&store, &succession)? {
-                return Ok(if self.is_confirmed { Replacement::Confirmed } else { Replacement::Quiet });
+                return Ok(fenced_off());
             }
         }
         bail!("another replacement is writing its fence to {store}")
     }
 }
 
-fn read_heads(store: &Store) -> anyhow::Result<Heads> {
+fn read_heads(store: &Store) -> Result<Heads> {
     let mut heads = Heads::new();
     for (number, generation) in generations::all(store)? {
         for (node, _) in generation.list(HEADS)? {
@@ -174,7 +176,7 @@ pub struct Unfenced {
 
 impl Unfenced {
     /// Returns `None` unless a restore has left a note. `config` is the node's own.
-    pub fn find(data_dir: &Path, config: &BackupConfig) -> anyhow::Result<Option<Unfenced>> {
+    pub fn find(data_dir: &Path, config: &BackupConfig) -> Result<Option<Unfenced>> {
         let quiet_ms = (config.every_ms * QUIET_ROUNDS).max(QUIET_MS_MIN);
         Ok(Predecessor::read(data_dir)?.map(|_| Unfenced { data_dir: data_dir.to_owned(), quiet_ms }))
     }
@@ -185,7 +187,7 @@ impl Unfenced {
     }
 
     /// Writes the fence for the data directory `own`. An error means that the attempt should be repeated.
-    pub async fn replace(self, own: (NodeId, u64)) -> anyhow::Result<Replacement> {
+    pub async fn replace(self, own: (NodeId, u64)) -> Result<Replacement> {
         on_thread(move || {
             let Some(note) = Predecessor::read(&self.data_dir)? else {
                 return Ok(Replacement::Quiet);
@@ -200,12 +202,12 @@ impl Unfenced {
     }
 
     /// Records that the node sells although the fence is not written yet.
-    pub fn start_anyway(&self) -> anyhow::Result<()> {
+    pub fn start_anyway(&self) -> Result<()> {
         Predecessor::change(&self.data_dir, |note| note.has_started = true).map(drop)
     }
 }
 
 /// Lets the next start fence off a cluster that may still be running. Returns `false` if there is nothing to fence off.
-pub fn confirm(data_dir: &Path) -> anyhow::Result<bool> {
+pub fn confirm(data_dir: &Path) -> Result<bool> {
     Predecessor::change(data_dir, |note| note.is_confirmed = true)
 }

@@ -6,8 +6,7 @@
 //! A survivor can also have *diverged*: its log ends in entries that were never committed, or another event has sent it
 //! work since the takeover. Neither was reported to a buyer, so a backup that contradicts them replaces it.
 
-use onsale_api::text::id_text;
-use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::ids::SaleId;
 use onsale_core::order::Order;
 use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
@@ -19,14 +18,14 @@ use onsale_domain::sale::state::SaleState;
 use onsale_log::v1::RecoveryNote;
 use onsale_map::UndoneChanges;
 
-use crate::carry_over::{apply, cancel_sections, erased_envelopes};
+use crate::carry_over::{OPERATOR, apply, cancel_sections, erased_envelopes};
 use crate::gap::TAKEOVER_GAP_FILE;
-use crate::reapply::{Choices, Recording};
+use crate::reapply::{Choices, Recording, Report};
 use crate::rewind;
 
 /// An actor at the last entry that the survivors share with the backup, and at the end of the backup.
 pub struct LostChanges {
-    pub(super) id: u64,
+    pub(super) id: SaleId,
     pub(super) base: Option<Sale>,
     pub(super) last: Option<Sale>,
     /// The packed seating plan with which the event was created.
@@ -59,7 +58,7 @@ impl LostChanges {
 
     /// Returns whether `repair` applies. The resolver repairs an organiser.
     pub fn is_event(&self) -> bool {
-        !SaleId(self.id).is_organiser()
+        !self.id.is_organiser()
     }
 
     pub fn repair(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
@@ -82,23 +81,27 @@ impl LostChanges {
              {orders} orders came back, or changed",
             self.id
         );
-        let notes = vec![RecoveryNote { sale_id: self.id, text, needs_action: false }];
+        let notes = vec![RecoveryNote { sale_id: self.id.0, text, needs_action: false }];
         Ok(Repair { sale: Some(Sale::restore(last)?), orders, has_conflicts: false, notes })
     }
 
     fn merge_into(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
         let (event, mut sale) = (self.id, Sale::restore(current.clone())?);
         let (mut undone, mut conflict, mut notes) = (UndoneChanges::default(), None, Vec::new());
-        let mut note = |text, needs_action| notes.push(RecoveryNote { sale_id: event, text, needs_action });
+        let mut note = |text, needs_action| notes.push(RecoveryNote { sale_id: event.0, text, needs_action });
         let (mut is_changed, mut orders) = (false, 0);
         match (&self.base, &self.last) {
             (Some(base), Some(last)) => {
-                // The lost tickets were signed with it.
+                // The lost tickets were signed with this secret.
                 if let Some(secret) = last.ticket_secret().filter(|_| sale.ticket_secret().is_none()) {
-                    is_changed |= is_done(&mut sale, Command::SetTicketSecret { secret });
+                    is_changed |= try_apply(&mut sale, Command::SetTicketSecret { secret });
                 }
                 match merge(base, last, &mut sale, now_ms) {
-                    Ok(merged) => (is_changed, orders, conflict) = (is_changed | merged.0, merged.1, merged.2),
+                    Ok(report) => {
+                        is_changed |= !report.changes_nothing();
+                        orders = report.changed_orders();
+                        conflict = report.first_conflict();
+                    }
                     Err(error) => conflict = Some(format!("{error:#}")),
                 }
                 if orders > 0 {
@@ -150,18 +153,16 @@ impl LostChanges {
     }
 }
 
-/// Returns whether the event has changed, the number of orders that have, and the first conflict.
-fn merge(base: &Sale, last: &Sale, sale: &mut Sale, now_ms: u64) -> anyhow::Result<(bool, usize, Option<String>)> {
+fn merge(base: &Sale, last: &Sale, sale: &mut Sale, now_ms: u64) -> anyhow::Result<Report> {
     let Some(recording) = Recording::new(base.export(), last.export()) else {
         anyhow::bail!("its test orders were deleted in the lost period");
     };
     if !recording.has_changes() {
-        return Ok((false, 0, None));
+        return Ok(Report::default());
     }
     let (merged, report) = recording.merge(&sale.export(), &Choices::default(), now_ms)?;
     *sale = merged;
-    let conflict = report.unfit.iter().next().map(|(id, reason)| format!("order {}: {reason}", id_text(id.0)));
-    Ok((!report.changes_nothing(), report.changed.iter().filter(|id| **id != OrderId(0)).count(), conflict))
+    Ok(report)
 }
 
 /// Cancels the event, or the sections, that `last` shows as cancelled. Returns whether that has changed anything.
@@ -170,9 +171,9 @@ fn repeat_cancellations(sale: &mut Sale, last: &Sale) -> bool {
     let has_cancelled_sections = cancel_sections(sale, &sections);
     let [is_cancelled, was_cancelled] =
         [&*sale, last].map(|it| it.after_sale_header().status == EventStatus::Cancelled);
-    (was_cancelled && !is_cancelled && is_done(sale, Service::CancelEvent.into())) || has_cancelled_sections
+    (was_cancelled && !is_cancelled && try_apply(sale, Service::CancelEvent.into())) || has_cancelled_sections
 }
 
-fn is_done(sale: &mut Sale, command: Command<'_>) -> bool {
-    matches!(apply(sale, PartnerId(0), command), Outcome::Done(_))
+fn try_apply(sale: &mut Sale, command: Command<'_>) -> bool {
+    matches!(apply(sale, OPERATOR, command), Outcome::Done(_))
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::SaleId;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{PutListing, RecoveryNote, ReplaceKey, RevokeKey};
 use onsale_map::Map;
@@ -10,7 +11,7 @@ use onsale_map::Map;
 pub struct MapRepair {
     pub changes: Vec<Change>,
     /// The events whose lost changes may have taken something off sale.
-    pub pauses: Vec<u64>,
+    pub pauses: Vec<SaleId>,
     pub notes: Vec<RecoveryNote>,
     /// An event is lost with its orders.
     pub needs_gap_file: bool,
@@ -20,13 +21,13 @@ pub struct MapRepair {
 /// since `base` stays, so repeating the repair changes nothing.
 pub(super) fn repair(base: &Map, last: &Map, current: &Map) -> MapRepair {
     let (mut repair, mut repaired) = (MapRepair::default(), current.clone());
-    for (text, change) in repeated(base, last, current) {
+    for (text, change) in changes_to_repeat(base, last, current) {
         if repaired.apply(&change).is_ok() {
             repair.changes.push(change);
             repair.notes.push(RecoveryNote { sale_id: 0, text, needs_action: false });
         }
     }
-    // The rules of a point-in-time restore name every difference. What that keeps matters for access or money.
+    // A point-in-time restore lists every difference. The changes that it would keep affect access or money.
     let report = repaired.rewind(last, &BTreeMap::new());
     for line in report.notes.into_iter().filter(|it| !it.contains("node invitation")) {
         let (text, needs_action) = match (line.strip_prefix("kept: "), line.strip_prefix("undone: ")) {
@@ -42,13 +43,13 @@ pub(super) fn repair(base: &Map, last: &Map, current: &Map) -> MapRepair {
              run `onsale ctl events resume {event}`",
             undone.changes.join(", ")
         );
-        repair.pauses.push(event);
+        repair.pauses.push(SaleId(event));
         repair.notes.push(RecoveryNote { sale_id: event, text, needs_action: true });
     }
     repair
 }
 
-fn repeated(base: &Map, last: &Map, current: &Map) -> Vec<(String, Change)> {
+fn changes_to_repeat(base: &Map, last: &Map, current: &Map) -> Vec<(String, Change)> {
     let mut changes = Vec::new();
     // Its orders come back, so its ID must not be given to another.
     for partner in last.partners.values().filter(|it| !current.partners.contains_key(&it.id)) {

@@ -126,7 +126,7 @@ fn missing_answers(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
     };
     let current = later(versions.current.state);
     let mut missing = later(versions.recorded.state);
-    missing.retain(|of, _| plan.records.contains_key(&of.0) && !current.contains_key(of));
+    missing.retain(|key, _| plan.records.contains_key(&key.0) && !current.contains_key(key));
     missing.into_values().collect()
 }
 
@@ -135,8 +135,7 @@ fn put_orders(state: &mut SaleState, versions: &Versions<'_>, plan: &Plan) {
     for (number, order) in plan.records.values().flat_map(|record| &record.order) {
         for next in state.orders.len()..=*number as usize {
             let original = versions.recorded.state.orders.get(next).unwrap_or(order);
-            let placeholder = record::placeholder(next as u32, original.placed_at_ms);
-            state.orders.push(placeholder);
+            state.orders.push(record::placeholder(next as u32, original.placed_at_ms));
         }
         state.orders[*number as usize] = order.clone();
         if (*number as usize) < versions.current.state.orders.len() {
@@ -155,8 +154,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
     let mut reissued = Vec::new();
     for (order, record) in all().filter_map(|(_, it)| Some((it.number()?, it))) {
         for (&place, &generation) in &record.generations {
-            let ticket = TicketNumber { order, place };
-            reissued.push(Reissued { ticket, generation });
+            reissued.push(Reissued { ticket: TicketNumber { order, place }, generation });
         }
     }
     reissued.sort_unstable_by_key(|it| it.ticket);
@@ -237,9 +235,7 @@ fn put_policies(
         let policy = match numbers.get(&number) {
             Some(old_number) => policy_at(recorded, *old_number),
             // A placeholder has no policy of its own.
-            None if (versions.current.state.orders.len() as u32..orders).contains(&number) => {
-                continue;
-            }
+            None if (versions.current.state.orders.len() as u32..orders).contains(&number) => continue,
             None => policy_at(merged, number),
         };
         if policy != last {
@@ -306,9 +302,7 @@ fn put_unsent_notifications(
     merged.outbox.extend(unsent.filter_map(|(entry, _)| {
         let old_number = entry.subject as usize;
         let subject = match entry.topic {
-            OutboxTopic::Reminder | OutboxTopic::EventMoved | OutboxTopic::EventCancelled => {
-                return None;
-            }
+            OutboxTopic::Reminder | OutboxTopic::EventMoved | OutboxTopic::EventCancelled => return None,
             topic if topic.is_for_visitor() => return None,
             OutboxTopic::Posting => *numbers.get(&old_number)?,
             _ => {
@@ -322,15 +316,11 @@ fn put_unsent_notifications(
 
 /// Updates the lists and sums that mention orders.
 fn put_lists(merged: &mut AfterSaleState, recorded: &AfterSaleState, versions: &Versions<'_>, plan: &Plan) {
-    let changed = || plan.records.keys().copied();
-    // The orders that the current version (index 2) lacks.
-    let new: BTreeSet<OrderId> = changed().filter(|id| versions.get(*id)[2].order.is_none()).collect();
-    let leases = recorded.header.leases.iter().filter(|id| new.contains(id));
-    merged.header.leases.extend(leases);
-    let unusual = recorded.unusual.iter().filter(|it| new.contains(&it.order));
-    merged.unusual.extend(unusual);
-    let group_deadlines = recorded.group_deadlines.iter().filter(|(_, id)| new.contains(id));
-    merged.group_deadlines.extend(group_deadlines);
+    let is_new = |id: &OrderId| matches!(versions.get(*id), [_, _, current] if current.order.is_none());
+    let new: BTreeSet<OrderId> = plan.records.keys().copied().filter(is_new).collect();
+    merged.header.leases.extend(recorded.header.leases.iter().filter(|id| new.contains(id)));
+    merged.unusual.extend(recorded.unusual.iter().filter(|it| new.contains(&it.order)));
+    merged.group_deadlines.extend(recorded.group_deadlines.iter().filter(|(_, id)| new.contains(id)));
     // Sort only the deadlines of group purchases that are not processed yet.
     merged.group_deadlines[merged.header.processed_group_deadlines as usize..].sort_by_key(|(until_ms, _)| *until_ms);
 

@@ -30,7 +30,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     // Collect the links of every order that has changed since the restore point. Only changes in the backup start a
     // family, but orders that were changed after the restore can join one.
     let (mut certain, mut possible, mut starts) = (Vec::new(), Vec::new(), Vec::new());
-    // Gift cards use the same account, but each order has its own entries.
+    // Gift cards post to the vouchers' account too, but link no orders, because each has its own entries.
     let mut after_sale = [&versions.recorded, &versions.current].into_iter().flat_map(|it| &it.state.after_sale);
     let has_vouchers = after_sale.any(|it| !it.vouchers.is_empty());
     for (side, is_recorded) in [(&versions.recorded, true), (&versions.current, false)] {
@@ -48,8 +48,7 @@ pub fn all(versions: &Versions<'_>) -> Vec<Vec<OrderId>> {
     possible.retain(|(_, link)| used.contains(link));
     let mut neighbours = BTreeMap::<Link, Vec<Link>>::new();
     for (id, link) in certain.into_iter().chain(possible) {
-        let linked_orders = neighbours.entry(link.clone()).or_default();
-        linked_orders.push(Link::Order(id));
+        neighbours.entry(link.clone()).or_default().push(Link::Order(id));
         neighbours.entry(Link::Order(id)).or_default().push(link);
     }
 
@@ -76,8 +75,7 @@ fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
     let mut links = Vec::new();
     for (_, posting) in record.postings_missing_from(base) {
         links.extend((posting.cause == Cause::Resale).then_some(Link::Resale));
-        let mut legs = posting.legs.iter();
-        let has_voucher = has_vouchers && legs.any(|leg| leg.account == Account::Vouchers);
+        let has_voucher = has_vouchers && posting.legs.iter().any(|leg| leg.account == Account::Vouchers);
         links.extend(has_voucher.then_some(Link::Order(TRANSFERS)));
     }
     links.extend(record.hold.iter().chain(&base.hold).map(|(hold, _)| Link::Hold(hold.id)));
@@ -113,8 +111,8 @@ fn possible_links(record: &Record, base: &Record) -> impl Iterator<Item = Link> 
     let priced_ms = record.price.as_ref().map(|price| price.at_ms);
     let chosen_ms = priced_ms.or(record.order.as_ref().map(|(_, order)| order.placed_at_ms));
     let exchange = chosen_ms.filter(|_| record.has_lost_more_than(base));
-    let mut places = record.tickets.keys();
-    let may_be_resold = places.any(|place| record.has_lost_ticket(*place) && !base.has_lost_ticket(*place));
+    let may_be_resold =
+        record.tickets.keys().any(|place| record.has_lost_ticket(*place) && !base.has_lost_ticket(*place));
     let resale = may_be_resold.then_some(Link::Resale);
     exchange.map(Link::Exchange).into_iter().chain(resale)
 }

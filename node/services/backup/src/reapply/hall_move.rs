@@ -13,12 +13,12 @@ use onsale_map::CollectMap as _;
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
 pub(crate) fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {
     let places = recorded.orders.iter().map(|it| (it.id, &it.seats)).collect_map();
-    let own = Arc::make_mut(&mut merged.extensions.moved.orders);
+    let numberings = Arc::make_mut(&mut merged.extensions.moved.orders);
     for order in &merged.orders {
         if changed.contains(&order.id) && places.get(&order.id) == Some(&&order.seats) {
             match recorded.extensions.moved.orders.get(&order.id) {
-                Some(moved) => own.insert(order.id, moved.clone()),
-                None => own.remove(&order.id),
+                Some(moved) => numberings.insert(order.id, moved.clone()),
+                None => numberings.remove(&order.id),
             };
         }
     }
@@ -32,8 +32,8 @@ pub(crate) fn adopt_announcement(merged: &mut SaleState, [base, recorded, curren
     }
     // The move may have changed the position of an unpaid ticket, by which its holder is stored.
     if let Some((own, later)) = merged.vault.as_mut().zip(recorded.vault.as_ref()) {
-        let shared = base.vault.as_ref().map_or(0, |it| it.kept.len());
-        for pair in own.kept.iter_mut().zip(&later.kept).take(shared) {
+        let base_len = base.vault.as_ref().map_or(0, |it| it.kept.len());
+        for pair in own.kept.iter_mut().zip(&later.kept).take(base_len) {
             if let (Some(own), Some(later)) = pair
                 && matches!(later.origin, Origin::Checkout { .. })
             {

@@ -42,8 +42,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<Orde
     // Refuse the families whose seats are taken. A refused family keeps the seats that it would have freed, which may
     // block others, so repeat until no more are refused.
     loop {
-        let changed = families.iter().flatten().map(|(id, _)| *id);
-        plan.report.changed = changed.collect();
+        plan.report.changed = families.iter().flatten().map(|(id, _)| *id).collect();
         plan.keep_holds(versions, &families, choices);
         let mut occupancy = Occupancy::new(versions, &plan.report.changed, &plan.holds);
         let before = families.len();
@@ -51,8 +50,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<Orde
             let Err(conflict) = occupancy.add(records) else {
                 return true;
             };
-            let family = records.iter().map(|(id, _)| *id);
-            plan.refuse(versions, family, &conflict, choices);
+            plan.refuse(versions, records.iter().map(|(id, _)| *id), &conflict, choices);
             false
         });
         if families.len() == before {
@@ -182,8 +180,7 @@ fn merge_family(
         was_returned || (current.is_ahead_of(recorded) && !current.is_early_report_of(recorded))
     });
     if let Some((id, _)) = changed_since_restore.filter(|_| is_backup_ahead) {
-        let reason = "has changed in a conflicting way since the restore";
-        return Err((id, reason.into()));
+        return Err((id, "has changed in a conflicting way since the restore".into()));
     }
     let is_untouched = members().all(|(_, [base, _, current])| {
         (&base.payment, &base.season, &base.hold) == (&current.payment, &current.season, &current.hold)
@@ -264,7 +261,6 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
             order.seats = later.clone();
             merged.price.clone_from(&recorded.price);
         }
-        // `merge_value` takes the recorded value, unless the current one has changed since the restore.
         merged.after_sale.clone_from(merge_value(sides.map(|it| &it.after_sale)));
     }
     if let Some(record) = &mut merged.after_sale {

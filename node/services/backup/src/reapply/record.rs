@@ -43,7 +43,6 @@ pub struct Record {
     pub season: Option<Season>,
     /// The hold that waits for the payment, or that the season ticket has pinned.
     pub hold: Option<PricedHold>,
-    /// The order's after-sale data.
     pub after_sale: Option<AfterSaleRecord>,
     /// The tickets' records and reissue counts, by position in the order.
     pub tickets: BTreeMap<u16, TicketRecord>,
@@ -81,8 +80,7 @@ impl<'a> Versions<'a> {
     pub fn new(base: &'a SaleState, recorded: &'a SaleState, current: &'a SaleState) -> Self {
         let custodians_of = |state: &'a SaleState| state.after_sale.iter().flat_map(|it| &it.custodians);
         let mut custodians: Vec<Custodian> = custodians_of(current).copied().collect();
-        let custodian_numbers = custodians_of(recorded).map(|it| index_or_push(&mut custodians, it));
-        let custodian_numbers: Vec<u32> = custodian_numbers.collect();
+        let custodian_numbers = Vec::from_iter(custodians_of(recorded).map(|it| index_or_push(&mut custodians, it)));
         let lists = recorded.prices.lists.iter().zip(&current.prices.lists);
         let is_shared: Vec<bool> =
             lists.map(|(list, other)| list.is_copy_of(other) || other.is_copy_of(list)).collect();
@@ -143,11 +141,11 @@ fn renumber_custodians(posting: &mut Posting, numbers: &[u32]) {
 }
 
 pub(crate) fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
-    let index = list.iter().position(|it| it == item);
-    if index.is_none() {
+    let index = list.iter().position(|it| it == item).unwrap_or(list.len());
+    if index == list.len() {
         list.push(item.clone());
     }
-    index.unwrap_or(list.len() - 1) as u32
+    index as u32
 }
 
 /// Merges one value: the recorded one, unless it has changed since the restore.
@@ -215,13 +213,11 @@ pub(crate) fn records_by_order(state: &SaleState, recorded: &SaleState) -> Recor
     // A ticket's key is its order's number, followed by 16 bits for its position in the order.
     for (key, ticket) in &after_sale.ticket_records {
         if let Some(order) = state.orders.get((key >> 16) as usize) {
-            let record = records.entry(order.id).or_default();
-            record.tickets.insert(*key as u16, ticket.clone());
+            records.entry(order.id).or_default().tickets.insert(*key as u16, ticket.clone());
         }
     }
     for (number, posting) in after_sale.postings.iter().enumerate() {
-        let record = records.entry(posting.order).or_default();
-        record.postings.push((number, posting.clone()));
+        records.entry(posting.order).or_default().postings.push((number, posting.clone()));
     }
     records
 }

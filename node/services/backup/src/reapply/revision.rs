@@ -11,6 +11,7 @@ use onsale_domain::sale::state::SaleState;
 
 use super::record::merge_value;
 use super::seats::{bits, cleared, rebuild_planes};
+use crate::rewind::bit_of;
 
 /// Returns whether `later` has every section and seat of `base`.
 pub fn covers(base: &SaleState, later: &SaleState) -> bool {
@@ -24,12 +25,12 @@ pub fn covers(base: &SaleState, later: &SaleState) -> bool {
 
 /// Returns `current` with the recorded venue, or `None` if it has all recorded revisions already.
 pub(crate) fn widen(recorded: &SaleState, current: &SaleState) -> anyhow::Result<Option<SaleState>> {
-    let [lost, own] = [recorded, current].map(|it| &it.extensions.plan.revisions);
-    if own.starts_with(lost) && covers(recorded, current) {
+    let [recorded_revisions, current_revisions] = [recorded, current].map(|it| &it.extensions.plan.revisions);
+    if current_revisions.starts_with(recorded_revisions) && covers(recorded, current) {
         return Ok(None);
     }
     ensure!(
-        lost.starts_with(own) && covers(current, recorded),
+        recorded_revisions.starts_with(current_revisions) && covers(current, recorded),
         "the event's plan was revised differently after the restore, so the recorded seats would be other seats. \
          Restore again, and reinstate the orders before you change the plan"
     );
@@ -39,8 +40,8 @@ pub(crate) fn widen(recorded: &SaleState, current: &SaleState) -> anyhow::Result
     for pair in state.planes.iter_mut().zip(&current.planes) {
         if let (Seated { blocked, .. }, Seated { seats, blocked: old, .. }) = pair {
             // The existing seats are blocked as they are now, and the new ones as recorded.
-            for seat in 0..*seats as usize {
-                let (word, bit) = (seat / 64, 1_u64 << (seat % 64));
+            for seat in 0..*seats {
+                let (word, bit) = bit_of(seat);
                 blocked[word] = (blocked[word] & !bit) | (old[word] & bit);
             }
         }
@@ -55,14 +56,14 @@ pub fn adopt(merged: &mut SaleState, sides: [&SaleState; 3]) -> anyhow::Result<(
     let [_, recorded, current] = sides;
     let mut plan = PlanState::clone(&recorded.extensions.plan);
     retire(merged, &plan)?;
-    let own = &current.extensions.plan;
+    let current_plan = &current.extensions.plan;
     plan.statuses
         .retain(|section, status| *status == SectionStatus::Retired || usize::from(*section) >= current.planes.len());
-    for (section, status) in &own.statuses {
+    for (section, status) in &current_plan.statuses {
         plan.statuses.entry(*section).or_insert(*status);
     }
-    plan.to_refund.clone_from(&own.to_refund);
-    plan.refunded.extend(&own.refunded);
+    plan.to_refund.clone_from(&current_plan.to_refund);
+    plan.refunded.extend(&current_plan.refunded);
     merged.extensions.plan = Arc::new(plan);
     merged.extensions.options = Arc::clone(merge_value(sides.map(|it| &it.extensions.options)));
 

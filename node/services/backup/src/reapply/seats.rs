@@ -12,7 +12,7 @@ use onsale_domain::sale::state::SaleState;
 
 use super::LOST_ORDER_PURPOSE;
 use super::record::{PricedHold, Record, Versions};
-use crate::rewind::occupied_seats;
+use crate::rewind::{bit_of, occupied_seats};
 
 /// Planes in which both held and sold places count as sold.
 pub struct Occupancy(Vec<SectionPlanes>);
@@ -173,8 +173,4 @@ fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, taken: Taken) {
 /// Returns the word and the bit of each seat.
 pub fn bits(run: &SeatRun) -> impl Iterator<Item = (usize, u64)> + use<> {
     (run.first..run.first + u32::from(run.count)).map(bit_of)
-}
-
-fn bit_of(seat: u32) -> (usize, u64) {
-    (seat as usize / 64, 1 << (seat % 64))
 }

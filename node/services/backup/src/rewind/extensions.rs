@@ -1,5 +1,5 @@
-//! The rules for the state that actors have gained since release 0.3. No pattern here has `..`, so a new field does not
-//! compile until it has a rule for each kind of restore.
+//! Declares what a restore does with each field of an actor's `Extensions`: it is *kept* as at the end of the backup,
+//! *undone* to the restore point, or *reinstated* with its orders. No pattern has `..`, so a new field needs a rule.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

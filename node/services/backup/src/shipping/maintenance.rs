@@ -51,8 +51,7 @@ pub fn run(shared: &Shared) {
         } else if pruned_at.is_none_or(|at| at.elapsed() > RETENTION_INTERVAL) {
             pruned_at = Some(Instant::now());
             let outcome = prune(shared).context("cannot delete backup objects older than backup.keep_days");
-            let has_failed = outcome.is_err();
-            shared.metrics.retention_failing.set(has_failed.into());
+            shared.metrics.retention_failing.set(outcome.is_err().into());
             errors.record(shared, outcome);
         }
         if led_groups.contains(&ROOT_GROUP) {
@@ -93,13 +92,9 @@ fn run_pass(shared: &Shared, led_groups: &[GroupId], groups: &mut BTreeMap<Group
         let state = groups.entry(group).or_default();
         let result = read_history(store, group, &heads).and_then(|mut history| {
             // Leave the damaged chunks out of the history, and forget those that no longer exist.
-            (state.damaged).retain(|(object, damage)| history.exclude(*object, damage.clone()));
+            state.damaged.retain(|(object, damage)| history.exclude(*object, damage.clone()));
             if repairs.contains(&group) || history.needs_snapshot() {
-                tracing::error!(
-                    group,
-                    "the backup is damaged; a new snapshot will make later states \
-                     restorable again"
-                );
+                tracing::error!(group, "the backup is damaged; a new snapshot will make later states restorable again");
                 shared.request_snapshot(group);
                 store.delete(&format!("{}/{group}", layout::REPAIRS))?;
             }

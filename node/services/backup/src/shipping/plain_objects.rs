@@ -5,11 +5,12 @@ use bytes::Bytes;
 use super::Shared;
 use crate::layout::{ENCRYPTED, UPLOADS, group_of};
 
+/// What is to be done with the unencrypted objects.
 #[derive(Default)]
 pub(super) enum PlainObjects {
     #[default]
     Kept,
-    /// The last pass saw the switch. By the next, the other nodes have too, and add no plain objects.
+    /// Encryption is on. Waiting one pass lets the other nodes notice that, and stop adding plain objects.
     Due,
     Encrypted,
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Instant;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use futures::StreamExt as _;
 use onsale_cluster::GroupStatus;
 use onsale_cluster::machine::Committed;
@@ -40,10 +40,9 @@ pub struct Shipper {
     group: GroupId,
     cursor: Option<Cursor>,
     /// The snapshot upload in progress. Log shipping does not wait for it.
-    upload: Option<JoinHandle<anyhow::Result<BaseSnapshot>>>,
+    upload: Option<JoinHandle<Result<BaseSnapshot>>>,
 }
 
-/// The progress of the group's backup.
 struct Cursor {
     /// The first index that the store lacks.
     next: u64,
@@ -64,7 +63,7 @@ impl Shipper {
     }
 
     /// Ships the committed entries. A leader also proves that nothing else has been acknowledged.
-    pub(crate) fn ship_committed(&mut self, is_leader: bool) -> anyhow::Result<()> {
+    pub(crate) fn ship_committed(&mut self, is_leader: bool) -> Result<()> {
         let claim = self.shared.claim()?;
         let mut cursor = match self.cursor.take() {
             Some(cursor) => cursor,
@@ -79,7 +78,7 @@ impl Shipper {
         result
     }
 
-    fn ship(&mut self, claim: &Claim, cursor: &mut Cursor, is_leader: bool) -> anyhow::Result<()> {
+    fn ship(&mut self, claim: &Claim, cursor: &mut Cursor, is_leader: bool) -> Result<()> {
         if self.group == ROOT_GROUP {
             self.shared.ship_missing_uploads(claim)?;
         }
@@ -101,7 +100,7 @@ impl Shipper {
             self.shared.set_mark(mark, cursor.proved_at);
         }
         if is_leader {
-            self.ship_snapshot(claim, cursor)?;
+            self.ship_snapshot_if_due(claim, cursor)?;
         }
         Ok(())
     }
@@ -115,7 +114,7 @@ impl Shipper {
 
     /// Lists only the end of the group's history, which may have a million objects, and assumes that the rest is
     /// complete.
-    fn recent_history(&self) -> anyhow::Result<History> {
+    fn recent_history(&self) -> Result<History> {
         let (store, group) = (&self.shared.store, self.group);
         let (heads, _) = read_heads(store)?;
         let (end, mut window) = (History::new(group, &[], &heads).end(), LISTED_ENTRIES);
@@ -138,7 +137,7 @@ impl Shipper {
     }
 
     /// Returns `None` while it cannot tell whether the store continues this replica's log.
-    fn find_cursor(&self, claim: &Claim) -> anyhow::Result<Option<Cursor>> {
+    fn find_cursor(&self, claim: &Claim) -> Result<Option<Cursor>> {
         let history = self.recent_history()?;
         if let Some((newest, _)) = history.chunks.iter().max_by_key(|(chunk, _)| chunk.last)
             && !self.is_same_log(*newest)?
@@ -162,14 +161,12 @@ impl Shipper {
 
     /// Fails if the store's log has diverged, because the cluster runs on older copies of its data. (The claim handles
     /// forced takeovers.) Returns false while the entry to compare has not been applied here.
-    fn is_same_log(&self, newest: Chunk) -> anyhow::Result<bool> {
+    fn is_same_log(&self, newest: Chunk) -> Result<bool> {
         let (store, group) = (&self.shared.store, self.group);
         // The store was listed before this proof, so a leader has applied every entry in the listing.
         let proof = self.prove();
         let is_same = match self.read(newest.last, 1)? {
-            LogPiece::Nothing if proof.is_none_or(|proof| proof.index >= newest.last) => {
-                return Ok(false);
-            }
+            LogPiece::Nothing if proof.is_none_or(|proof| proof.index >= newest.last) => return Ok(false),
             // This node is the leader, yet its log ends before the backup's.
             LogPiece::Nothing => false,
             // The entry can no longer be compared, so it is assumed to match.
@@ -195,7 +192,7 @@ impl Shipper {
         Ok(true)
     }
 
-    fn ship_log(&self, claim: &Claim, cursor: &mut Cursor, proof: Option<Mark>) -> anyhow::Result<()> {
+    fn ship_log(&self, claim: &Claim, cursor: &mut Cursor, proof: Option<Mark>) -> Result<()> {
         let goal = self.status()?.applied.max(proof.map_or(0, |it| it.index));
         while cursor.next <= goal {
             match self.read(cursor.next, CHUNK_BYTES)? {
@@ -223,12 +220,11 @@ impl Shipper {
         skip_all,
         fields(onsale.group = i64::from(self.group))
     )]
-    fn put_chunk(&self, claim: &Claim, chunk: Chunk, last_term: u64, entries: Vec<Committed>) -> anyhow::Result<u64> {
+    fn put_chunk(&self, claim: &Claim, chunk: Chunk, last_term: u64, entries: Vec<Committed>) -> Result<u64> {
         if self.group == ROOT_GROUP {
             self.shared.ship_added_uploads(claim, &entries)?;
         }
-        let Shared { cluster, .. } = &*self.shared;
-        let digests = cluster.digests_from(self.group, chunk.first.saturating_sub(1));
+        let digests = self.shared.cluster.digests_from(self.group, chunk.first.saturating_sub(1));
         let digests = digests.range(..=chunk.last);
         let entries = entries.into_iter().map(|entry| BackupEntry {
             index: entry.index,
@@ -254,7 +250,7 @@ impl Shipper {
     }
 
     /// Continues from a snapshot, because the entries that the store lacks were purged from the log.
-    fn skip_hole(&self, claim: &Claim, cursor: &mut Cursor) -> anyhow::Result<()> {
+    fn skip_hole(&self, claim: &Claim, cursor: &mut Cursor) -> Result<()> {
         let (group, as_of_ms) = (self.group, cursor.as_of_ms);
         let last = cursor.next.checked_sub(1);
         if let Some(index) = last {
@@ -272,8 +268,7 @@ impl Shipper {
         Ok(())
     }
 
-    /// Starts a snapshot upload when one is due.
-    fn ship_snapshot(&mut self, claim: &Claim, cursor: &mut Cursor) -> anyhow::Result<()> {
+    fn ship_snapshot_if_due(&mut self, claim: &Claim, cursor: &mut Cursor) -> Result<()> {
         if let Some(upload) = self.upload.take_if(|upload| upload.is_finished()) {
             let Ok(base) = upload.join() else {
                 bail!("internal error: a thread panicked while uploading a snapshot");
@@ -303,19 +298,16 @@ impl Shipper {
             let thread = std::thread::Builder::new().name("backup-snapshot".into());
             self.upload = Some(thread.spawn(move || put_base(&shared, &claim, group, min_index))?);
         } else if cursor.requested.is_some() {
-            let snapshot = self.shared.cluster.snapshot(group);
-            self.shared.runtime.block_on(snapshot)?;
+            self.shared.runtime.block_on(self.shared.cluster.snapshot(group))?;
         }
         Ok(())
     }
 
-    fn read(&self, from: u64, bytes_max: usize) -> anyhow::Result<LogPiece> {
-        let cluster = &self.shared.cluster;
-        let read = cluster.read_committed(self.group, from, bytes_max);
-        Ok(self.shared.runtime.block_on(read)?)
+    fn read(&self, from: u64, bytes_max: usize) -> Result<LogPiece> {
+        Ok(self.shared.runtime.block_on(self.shared.cluster.read_committed(self.group, from, bytes_max))?)
     }
 
-    fn status(&self) -> anyhow::Result<GroupStatus> {
+    fn status(&self) -> Result<GroupStatus> {
         let status = self.shared.cluster.status().into_iter().find(|status| status.group == self.group);
         status.context("the group is no longer on this node")
     }
@@ -328,13 +320,12 @@ impl Shipper {
     skip_all,
     fields(onsale.group = i64::from(group))
 )]
-fn put_base(shared: &Shared, claim: &Claim, group: GroupId, min_index: u64) -> anyhow::Result<BaseSnapshot> {
+fn put_base(shared: &Shared, claim: &Claim, group: GroupId, min_index: u64) -> Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     // Nodes of earlier releases verify snapshots too, and read only one object.
     let has_parts = shared.cluster.map().log_level() >= onsale_map::level::SNAPSHOT_PARTS;
     let part_bytes = if has_parts { base::PART_BYTES } else { usize::MAX };
-    let read = shared.cluster.snapshot_parts(group, part_bytes);
-    let newest = shared.runtime.block_on(read)?;
+    let newest = shared.runtime.block_on(shared.cluster.snapshot_parts(group, part_bytes))?;
     let newest = newest.filter(|(index, _)| *index >= min_index);
     let (index, mut file) = newest.with_context(|| format!("no snapshot includes entry {min_index} yet"))?;
     let base = BaseSnapshot { index, at_ms: shared.now_ms() };

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use anyhow::Result;
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
 use onsale_map::ROOT_GROUP;
@@ -18,7 +19,7 @@ pub(crate) type StoredUploads = Option<BTreeSet<String>>;
 
 impl Shared {
     /// Ships the pictures that entries of the root group add.
-    pub(super) fn ship_added_uploads(&self, claim: &Claim, entries: &[Committed]) -> anyhow::Result<()> {
+    pub(super) fn ship_added_uploads(&self, claim: &Claim, entries: &[Committed]) -> Result<()> {
         for upload in entries.iter().flat_map(added_by) {
             // A lost picture must not stop the backup of everything else.
             if !self.is_upload_stored(&upload.id)
@@ -32,7 +33,7 @@ impl Shared {
 
     /// Ships the pictures that the store lacks, such as all of them in a new backup. It stops after one interval, so
     /// that they do not hold up the log.
-    pub(super) fn ship_missing_uploads(&self, claim: &Claim) -> anyhow::Result<()> {
+    pub(super) fn ship_missing_uploads(&self, claim: &Claim) -> Result<()> {
         let (map, mut cached) = (self.cluster.map(), lock(&self.stored_uploads));
         let mut stored = match cached.take() {
             Some(stored) => stored,
@@ -54,7 +55,7 @@ impl Shared {
     }
 
     /// Deletes expired pictures. The next round lists the store again, and replaces any that have disappeared.
-    pub(super) fn prune_uploads(&self) -> anyhow::Result<usize> {
+    pub(super) fn prune_uploads(&self) -> Result<usize> {
         let deleted = prune(&self.store, |id| self.cluster.map().upload_entry(id).is_some());
         *lock(&self.stored_uploads) = None;
         deleted
@@ -62,7 +63,7 @@ impl Shared {
 
     /// On the root leader, takes lost files from the store, and rewrites the objects that a drill has found damaged.
     /// The other nodes repair their files from the leader's.
-    pub(super) fn repair_uploads(&self) -> anyhow::Result<()> {
+    pub(super) fn repair_uploads(&self) -> Result<()> {
         let (cluster, map) = (&self.cluster, self.cluster.map());
         if !self.led_groups().contains(&ROOT_GROUP) || map.uploads.files().next().is_none() {
             *lock(&self.stored_uploads) = None;
@@ -90,7 +91,7 @@ impl Shared {
         stored.as_ref().is_some_and(|stored| stored.contains(id))
     }
 
-    fn put_upload(&self, claim: &Claim, id: &str, content: Bytes) -> anyhow::Result<()> {
+    fn put_upload(&self, claim: &Claim, id: &str, content: Bytes) -> Result<()> {
         let length = content.len() as u64;
         self.put(claim, &object_name(id), content)?;
         self.metrics.written.inc_by(length);

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use futures::{FutureExt as _, TryStreamExt as _};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
@@ -54,11 +54,7 @@ pub(super) struct Bucket {
 
 impl Bucket {
     /// `location` is `BUCKET/PREFIX`. `variable` reads the environment.
-    pub fn open(
-        location: &str,
-        config: &BackupConfig,
-        variable: impl Fn(&str) -> Option<String>,
-    ) -> anyhow::Result<Bucket> {
+    pub fn open(location: &str, config: &BackupConfig, variable: impl Fn(&str) -> Option<String>) -> Result<Bucket> {
         Bucket::open_with(location, config, variable, None)
     }
 
@@ -68,7 +64,7 @@ impl Bucket {
         config: &BackupConfig,
         variable: impl Fn(&str) -> Option<String>,
         filter: Option<AddressFilter>,
-    ) -> anyhow::Result<Bucket> {
+    ) -> Result<Bucket> {
         // The HTTP client uses the process-wide crypto provider. If one is already installed, it is the same.
         let _installed = Arc::unwrap_or_clone(onsale_tls::cryptography()).install_default();
         let (bucket, prefix) = location.split_once('/').unwrap_or((location, ""));
@@ -103,8 +99,7 @@ impl Bucket {
             let uri = endpoint.parse::<ureq::http::Uri>().ok();
             ensure!(
                 uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))),
-                "{endpoint:?} is not a valid endpoint. Use a URL such as \
-                 https://store.example:9000"
+                "{endpoint:?} is not a valid endpoint. Use a URL such as https://store.example:9000"
             );
             let is_plain_text = endpoint.starts_with("http://");
             // Virtual-hosted requests name the bucket in the host: `https://s3.example` becomes
@@ -133,14 +128,14 @@ impl Bucket {
         Path::from_iter(self.prefix.parts().chain(name.split('/').map(Into::into)))
     }
 
-    fn top_level(&self) -> anyhow::Result<object_store::ListResult> {
+    fn top_level(&self) -> Result<object_store::ListResult> {
         let prefix = self.prefix.clone();
         self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })
     }
 
     /// Writes an object, and finds out whether the store needs a checksum. Stores word that refusal differently, so
     /// any bad request is repeated with one.
-    fn write(&self, name: &str, bytes: &Bytes, replace: bool) -> anyhow::Result<()> {
+    fn write(&self, name: &str, bytes: &Bytes, replace: bool) -> Result<()> {
         let send = |client: &Arc<AmazonS3>| {
             let (client, path, payload) = (Arc::clone(client), self.path(name), bytes.clone().into());
             let mode = if replace { PutMode::Overwrite } else { PutMode::Create };
@@ -163,11 +158,7 @@ impl Bucket {
     }
 
     /// Runs a request on a runtime that all buckets share, and blocks until it finishes.
-    fn run<T: Send + 'static, F>(
-        &self,
-        timeout: Duration,
-        request: impl FnOnce(Arc<AmazonS3>) -> F,
-    ) -> anyhow::Result<T>
+    fn run<T: Send + 'static, F>(&self, timeout: Duration, request: impl FnOnce(Arc<AmazonS3>) -> F) -> Result<T>
     where
         F: Future<Output = Result<T, Error>> + Send + 'static,
     {
@@ -193,7 +184,7 @@ fn with_credentials(
     mut builder: AmazonS3Builder,
     config: &BackupConfig,
     variable: &dyn Fn(&str) -> Option<String>,
-) -> anyhow::Result<AmazonS3Builder> {
+) -> Result<AmazonS3Builder> {
     if config.use_role {
         for (name, key) in ROLE_VARIABLES {
             if let Some(value) = variable(name) {
@@ -205,13 +196,11 @@ fn with_credentials(
     let (id, secret, token) = if config.access_key_id.is_empty() {
         let (id, secret) = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")).context(
             "the object store needs credentials. Set backup.access_key_id and \
-             backup.secret_access_key, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
-             backup.use_role",
+             backup.secret_access_key, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or backup.use_role",
         )?;
         (id, secret, variable("AWS_SESSION_TOKEN"))
     } else {
-        let secret = config.secret_access_key.clone();
-        (config.access_key_id.clone(), secret, None)
+        (config.access_key_id.clone(), config.secret_access_key.clone(), None)
     };
     // The client puts the ID and the token into headers, and would panic on an invalid character.
     let is_printable = |text: &String| text.bytes().all(|byte| byte.is_ascii_graphic());
@@ -236,7 +225,7 @@ fn timeout_for(bytes: usize) -> Duration {
 }
 
 impl Backend for Bucket {
-    fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
+    fn get(&self, name: &str) -> Result<Option<Bytes>> {
         let path = self.path(name);
         let object = self.run(TIMEOUT, |client| async move {
             match client.get(&path).await {
@@ -249,7 +238,7 @@ impl Backend for Bucket {
         object.map(download).transpose()
     }
 
-    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
+    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> Result<()> {
         let result = self.write(name, &bytes, replace);
         if replace || !result.as_ref().is_err_and(is_unsupported) {
             return result;
@@ -263,11 +252,11 @@ impl Backend for Bucket {
         Ok(())
     }
 
-    fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+    fn list(&self, dir: &str, after: &str) -> Result<Vec<ObjectInfo>> {
         let prefix = self.path(dir);
         let mut objects = match after {
             "" => self.client.list(Some(&prefix)),
-            _ => (self.client).list_with_offset(Some(&prefix), &self.path(&format!("{dir}/{after}"))),
+            _ => self.client.list_with_offset(Some(&prefix), &self.path(&format!("{dir}/{after}"))),
         };
         self.run(LIST_TIMEOUT, |_| async move {
             let mut listing = Vec::new();
@@ -284,11 +273,11 @@ impl Backend for Bucket {
         })
     }
 
-    fn dirs(&self) -> anyhow::Result<Vec<String>> {
+    fn dirs(&self) -> Result<Vec<String>> {
         Ok(self.top_level()?.common_prefixes.iter().filter_map(Path::filename).map(str::to_owned).collect())
     }
 
-    fn has_top_level_objects(&self) -> anyhow::Result<bool> {
+    fn has_top_level_objects(&self) -> Result<bool> {
         // A provider's console shows an empty directory by creating an object with the directory's own name.
         Ok(self.top_level()?.objects.iter().any(|it| it.location != self.prefix))
     }
@@ -301,7 +290,7 @@ impl Backend for Bucket {
         Arc::new(Bucket { prefix: self.path(dir), ..self.clone() })
     }
 
-    fn delete(&self, name: &str) -> anyhow::Result<()> {
+    fn delete(&self, name: &str) -> Result<()> {
         let path = self.path(name);
         self.run(TIMEOUT, |client| async move {
             match client.delete(&path).await {

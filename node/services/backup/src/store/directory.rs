@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Result;
 use bytes::Bytes;
 use onsale_auth::secret::random;
 
@@ -20,11 +21,11 @@ const DRAFT_AGE_MAX: Duration = Duration::from_secs(3_600);
 pub(super) struct Directory(pub PathBuf);
 
 impl Backend for Directory {
-    fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
+    fn get(&self, name: &str) -> Result<Option<Bytes>> {
         Ok(unless_missing(fs::read(self.0.join(name)))?.map(Bytes::from))
     }
 
-    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
+    fn put(&self, name: &str, bytes: Bytes, replace: bool) -> Result<()> {
         let path = self.0.join(name);
         let dir = path.parent().unwrap_or(&self.0);
         if !dir.is_dir() {
@@ -52,7 +53,7 @@ impl Backend for Directory {
         Ok(sync(dir)?)
     }
 
-    fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
+    fn list(&self, dir: &str, after: &str) -> Result<Vec<ObjectInfo>> {
         let mut listing = Vec::new();
         for (name, metadata) in items(&self.0.join(dir), after)? {
             if !name.starts_with(DRAFT) {
@@ -66,12 +67,12 @@ impl Backend for Directory {
         Ok(listing)
     }
 
-    fn dirs(&self) -> anyhow::Result<Vec<String>> {
+    fn dirs(&self) -> Result<Vec<String>> {
         let dirs = items(&self.0, "")?.into_iter().filter(|(_, metadata)| metadata.is_dir());
         Ok(dirs.map(|(name, _)| name).collect())
     }
 
-    fn has_top_level_objects(&self) -> anyhow::Result<bool> {
+    fn has_top_level_objects(&self) -> Result<bool> {
         Ok(items(&self.0, "")?.iter().any(|(name, metadata)| !metadata.is_dir() && !name.starts_with(DRAFT)))
     }
 
@@ -79,7 +80,7 @@ impl Backend for Directory {
         Arc::new(Directory(self.0.join(dir)))
     }
 
-    fn delete(&self, name: &str) -> anyhow::Result<()> {
+    fn delete(&self, name: &str) -> Result<()> {
         unless_missing(fs::remove_file(self.0.join(name)))?;
         Ok(())
     }

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use bytes::Bytes;
 use onsale_api::master_key::key_name;
 use onsale_units::lock;
@@ -27,7 +27,7 @@ pub trait MasterKeySource: Send + Sync {
     /// Returns every key that is at hand.
     fn all(&self) -> Vec<DerivedKey>;
     /// Returns the retired keys and then the current one, or none if that is not known. It may block.
-    fn history(&self) -> anyhow::Result<Vec<DerivedKey>>;
+    fn history(&self) -> Result<Vec<DerivedKey>>;
     /// Returns why objects may still be written without encryption.
     fn plaintext(&self) -> Option<Plaintext>;
 }
@@ -45,11 +45,12 @@ pub enum Plaintext {
 pub(super) struct MasterKeys {
     source: Arc<dyn MasterKeySource>,
     /// The location itself, in which other stores may be nested.
-    root: (Arc<str>, Arc<dyn Backend>),
+    root_location: Arc<str>,
+    root_backend: Arc<dyn Backend>,
     ciphers: Mutex<BTreeMap<u64, Arc<Cipher>>>,
     /// The format of each store's claim.
     claims: Mutex<BTreeMap<Arc<str>, Format>>,
-    /// Each store with the keys under which it has the retired ones.
+    /// The locations and key IDs for which `publish` has stored the retired keys.
     published: Mutex<BTreeSet<(Arc<str>, u64)>>,
 }
 
@@ -58,7 +59,8 @@ impl Store {
     pub fn with_master_keys(self, source: Arc<dyn MasterKeySource>) -> Store {
         let keys = MasterKeys {
             source,
-            root: (Arc::clone(&self.location), Arc::clone(&self.backend)),
+            root_location: Arc::clone(&self.location),
+            root_backend: Arc::clone(&self.backend),
             ciphers: Mutex::default(),
             claims: Mutex::default(),
             published: Mutex::default(),
@@ -67,7 +69,7 @@ impl Store {
     }
 
     /// Gives the store a key of its own.
-    pub fn with_key(self, key: &[u8; 32]) -> anyhow::Result<Store> {
+    pub fn with_key(self, key: &[u8; 32]) -> Result<Store> {
         Ok(Store { cipher: Some(Arc::new(Cipher::new(key)?)), ..self })
     }
 
@@ -79,7 +81,7 @@ impl Store {
     }
 
     /// Returns whether the backup began without encryption, and is now written with it.
-    pub(crate) fn has_left_plaintext(&self) -> anyhow::Result<bool> {
+    pub(crate) fn has_left_plaintext(&self) -> Result<bool> {
         let Some(master) = self.master.as_ref().filter(|it| it.source.plaintext().is_none()) else {
             return Ok(false);
         };
@@ -87,12 +89,12 @@ impl Store {
     }
 
     /// Replaces a plain object with an encrypted one.
-    pub(crate) fn encrypt_in_place(&self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn encrypt_in_place(&self, name: &str) -> Result<()> {
         let object = self.get_plain(name)?;
         object.filter(|it| Format::of(it) == Format::Plain).map_or(Ok(()), |plain| self.put(name, plain))
     }
 
-    pub(super) fn encrypt(&self, name: &str, bytes: Bytes) -> anyhow::Result<Bytes> {
+    pub(super) fn encrypt(&self, name: &str, bytes: Bytes) -> Result<Bytes> {
         let Some(master) = &self.master else {
             return self.cipher.as_ref().map_or(Ok(bytes.clone()), |it| it.encrypt(Format::OwnKey, name, &bytes));
         };
@@ -107,14 +109,14 @@ impl Store {
             (None, Some(Plaintext::Chosen)) => true,
             // After a restore, the backup continues in a store that is nested in the old one.
             (None, Some(Plaintext::Continued)) => {
-                master.claim_format(&master.root.0, &*master.root.1)? == Some(Format::Plain)
+                master.claim_format(&master.root_location, &*master.root_backend)? == Some(Format::Plain)
             }
         };
         if is_plain {
             return Ok(bytes);
         }
         let (id, cipher) = match (master.source.history()?.split_last(), claim) {
-            (Some((current, retired)), _) => (current.0, master.publish(self, current, retired)?),
+            (Some((current @ (id, _), retired)), _) => (*id, master.publish(self, current, retired)?),
             // Every node has the key of the claim.
             (None, Some(Format::MasterKey(id))) => (id, master.cipher(self, id)?),
             (None, _) => bail!("the current master key is not known"),
@@ -124,7 +126,7 @@ impl Store {
 
     /// The claim is read first, so with a key of the store's own, a failure there means a wrong key, and a failure
     /// elsewhere means damage.
-    pub(super) fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
+    pub(super) fn decrypt(&self, name: &str, object: Bytes) -> Result<Bytes> {
         let damage = || anyhow::Error::from(Damage::new(name, "it cannot be decrypted"));
         match (Format::of(&object), &self.cipher, &self.master) {
             (Format::OwnKey, None, _) => bail!(self.lacks_own_key()),
@@ -167,7 +169,7 @@ impl Store {
 
 impl MasterKeys {
     /// Returns `None` while a store has no claim.
-    fn claim_format(&self, location: &Arc<str>, backend: &dyn Backend) -> anyhow::Result<Option<Format>> {
+    fn claim_format(&self, location: &Arc<str>, backend: &dyn Backend) -> Result<Option<Format>> {
         if let Some(format) = lock(&self.claims).get(location) {
             return Ok(Some(*format));
         }
@@ -179,15 +181,15 @@ impl MasterKeys {
 
     /// Finds a key among those at hand, or else among the retired ones that they open. A missing key is never taken for
     /// damage, which a restore would skip.
-    fn cipher(&self, store: &Store, id: u64) -> anyhow::Result<Arc<Cipher>> {
+    fn cipher(&self, store: &Store, id: u64) -> Result<Arc<Cipher>> {
         if let Some(cipher) = lock(&self.ciphers).get(&id) {
             return Ok(Arc::clone(cipher));
         }
         let mut keys = self.source.all();
         for (at_hand, key) in keys.clone() {
             let name = keys_name(at_hand);
-            for backend in [&store.backend, &self.root.1] {
-                if keys.iter().all(|it| it.0 != id)
+            for backend in [&store.backend, &self.root_backend] {
+                if keys.iter().all(|(key_id, _)| *key_id != id)
                     && let Some(object) = backend.get(&name).with_context(|| format!("cannot read {store}/{name}"))?
                     && let Some(retired) = Cipher::new(&key)?.decrypt(&name, &object)
                 {
@@ -195,20 +197,20 @@ impl MasterKeys {
                 }
             }
         }
-        let (_, key) = keys.iter().find(|it| it.0 == id).with_context(|| store.lacks_master_key(id))?;
+        let (_, key) = keys.iter().find(|(key_id, _)| *key_id == id).with_context(|| store.lacks_master_key(id))?;
         let cipher = Arc::new(Cipher::new(key)?);
         lock(&self.ciphers).insert(id, Arc::clone(&cipher));
         Ok(cipher)
     }
 
     /// Stores the retired keys under the current one, so that it alone opens the whole backup. Returns its cipher.
-    fn publish(&self, store: &Store, current: &DerivedKey, retired: &[DerivedKey]) -> anyhow::Result<Arc<Cipher>> {
+    fn publish(&self, store: &Store, current: &DerivedKey, retired: &[DerivedKey]) -> Result<Arc<Cipher>> {
         let (id, key) = current;
         let (cipher, entry) = (Cipher::new(key)?, (Arc::clone(&store.location), *id));
         if !retired.is_empty() && !lock(&self.published).contains(&entry) {
             let bytes = Vec::from_iter(retired.iter().flat_map(|(id, key)| id.to_be_bytes().into_iter().chain(*key)));
             let name = keys_name(*id);
-            for backend in [store.writable()?, &*self.root.1] {
+            for backend in [store.writable()?, &*self.root_backend] {
                 backend.put(&name, cipher.encrypt(Format::MasterKey(*id), &name, &bytes)?, true)?;
             }
             lock(&self.published).insert(entry);

@@ -24,7 +24,7 @@ fn run(sale: &mut Sale, command: Service) {
 
 #[tokio::test]
 async fn later_withdrawals_are_kept_even_behind_a_hole() {
-    let (sale_id, event) = (SaleId::of_organiser("Opera", 0).0, SaleId(EVENT));
+    let (sale_id, event) = (SaleId::of_organiser("Opera").0, SaleId(EVENT));
     let withdraw = |key| Service::WithdrawConsents { keys: vec![key], by_staff: false };
     let mut base = Sale::named_organiser("Opera", 1).unwrap();
     let block = Block { checksum: 1, contacts: vec![(1, 1), (2, 2), (3, 3), (4, 4)], ..Block::default() };

@@ -210,8 +210,8 @@ async fn skipped_or_conflicting_half_of_an_exchange_blocks_the_other() {
 /// Returns logs that each import one order in four steps: begin, stage, decide and apply. Event 1 coordinates, and the
 /// test uses only events 1 and 2.
 fn import() -> Logs {
-    [1, 2, 3].map(|event: u64| {
-        let (items, event, home) = (imported_order(event), SaleId(event), SaleId(1));
+    [1, 2, 3].map(SaleId).map(|event| {
+        let (items, home) = (imported_order(event.0), SaleId(1));
         let steps = [
             Step::Begin { event, home },
             Step::Stage { batch: 0, items },

@@ -38,7 +38,7 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
     state.groups.clone_from(&state.later_groups);
     let report = prepare(&mut state).unwrap();
     converge::settle_map(&mut state);
-    assert_eq!((report.orders[&EVENT], report.gap.len()), (2, 0));
+    assert_eq!((report.orders[&SaleId(EVENT)], report.gap.len()), (2, 0));
     assert_eq!(state.map.assignment(EVENT), Some(assignment(2, 1, None)));
     assert_eq!(state.map.sales[&EVENT].group, 2);
     assert!(state.groups[&1].sales.is_empty());
@@ -78,7 +78,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
     for command in [buy, Service::CancelSeason { order: ORDER, by_tiers: false }] {
         send(&mut histories, SaleId(1), SHOP, command);
         while let Some(step) = histories[0].last().unwrap().next_season_step(ORDER) {
-            for (event, request) in step.asks.clone() {
+            for (event, request) in step.commands.clone() {
                 send(&mut histories, event, PartnerId(0), request);
             }
             // Both other events have succeeded, so the coordinator can conclude the step.
@@ -151,7 +151,7 @@ fn run_coordinator(sales: &mut [Sale]) {
                 _ => StepReply::Done,
             }
         };
-        let replies: Vec<StepReply> = step.asks.iter().map(send).collect();
+        let replies: Vec<StepReply> = step.commands.iter().map(send).collect();
         let conclusion = step.conclude(&replies, 0).expect("the round ends");
         apply(&mut sales[0], PartnerId(0), conclusion.into());
     }

@@ -1,6 +1,6 @@
 //! Tests what a recovery does by itself: reinstating, reading the lost tail of a takeover, and continuing the backup.
 
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Phase;
 use onsale_domain::command::{Command, Service};
 use onsale_log::v1 as log;
@@ -46,7 +46,7 @@ async fn lost_tail_brings_back_orders_and_revocations_once() {
     let (survivors, tail) = (RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap(), tail(&fixture, true).await);
     assert_eq!(tail.repair_map(&survivors.map).unwrap().changes, [revocation]);
     assert_eq!(tail.repair_map(&survivors.later_map).unwrap().changes, []);
-    let lost = tail.changes_of(EVENT, 1).unwrap();
+    let lost = tail.changes_of(SaleId(EVENT), 1).unwrap();
     let repair = lost.repair(&unpack(&survivors.groups[&1].sales[0]).unwrap().export(), LATER_MS).unwrap();
     let sale = repair.sale.unwrap();
     assert_eq!((repair.orders, repair.has_conflicts), (1, false));
@@ -61,7 +61,7 @@ async fn lost_tail_repeats_a_cancellation_and_keeps_a_pause() {
         fixture.log(1, 7, [sale_entry(command(LATER_MS, 90, lost))]);
         let survivors = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
         let [current, last] = [&survivors.groups, &survivors.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap());
-        let changes = tail(&fixture, true).await.changes_of(EVENT, 1).unwrap();
+        let changes = tail(&fixture, true).await.changes_of(SaleId(EVENT), 1).unwrap();
         let repair = changes.repair(&current.export(), LATER_MS).unwrap();
         let sale = repair.sale.unwrap();
         assert_eq!((sale.phase(), &sale.after_sale_header().status), (last.phase(), &last.after_sale_header().status));
@@ -81,7 +81,7 @@ async fn lost_tail_replaces_an_event_whose_uncommitted_order_contradicts_it() {
         let cancellation = is_cancelled.then(|| command(LATER_MS + 1, 90, Command::CancelOrder { order: OrderId(3) }));
         fixture.log(1, 7, purchase(LATER_MS + 1, 3).into_iter().chain(cancellation).map(sale_entry));
         let tail = tail(&fixture, true).await;
-        let lost = tail.changes_of(EVENT, 1).unwrap();
+        let lost = tail.changes_of(SaleId(EVENT), 1).unwrap();
         let repair = lost.repair(&current, LATER_MS).unwrap();
         assert!(!repair.has_conflicts && repair.notes.iter().all(|it| !it.needs_action), "{:?}", repair.notes);
         let state = repair.sale.unwrap().export();
@@ -89,7 +89,7 @@ async fn lost_tail_replaces_an_event_whose_uncommitted_order_contradicts_it() {
         assert!(lost.repair(&state, LATER_MS).unwrap().sale.is_none());
 
         // After a move, the event may have acknowledged order 4 in a group that has survived.
-        let moved = tail.changes_of(EVENT, 2).unwrap().repair(&current, LATER_MS).unwrap();
+        let moved = tail.changes_of(SaleId(EVENT), 2).unwrap().repair(&current, LATER_MS).unwrap();
         assert!(moved.sale.is_none_or(|it| it.export().orders[2].id == OrderId(4)));
     }
 }

@@ -312,7 +312,7 @@ async fn organiser_from_after_the_restore_point_keeps_its_cash_sessions() {
     let raise = log::map_change::Change::RaiseLevel(onsale_map::level::to_proto(HIGHEST).unwrap());
     let fixture = Fixture::backup_with_sales(vec![(START_MS, raise)], Vec::new());
     let mut restore = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-    let (id, mut sale) = (SaleId::of_organiser("Opera", 0), Sale::named_organiser("Opera", 1).unwrap());
+    let (id, mut sale) = (SaleId::of_organiser("Opera"), Sale::named_organiser("Opera", 1).unwrap());
     let change = Box::new(Session { name: "Foyer".into(), steps: vec![Default::default()], ..Default::default() });
     run(&mut sale, Service::AppendToTill { change });
     let expected = sale.organiser().cloned();

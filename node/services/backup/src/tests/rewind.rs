@@ -95,7 +95,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     };
     let outcome = apply(&mut coordinator, PartnerId(1), buy.into());
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
-    for (_, pin) in coordinator.next_season_step(OrderId(9)).unwrap().asks {
+    for (_, pin) in coordinator.next_season_step(OrderId(9)).unwrap().commands {
         apply(&mut participant, PartnerId(0), pin.into());
     }
     participant.raise_level(onsale_map::level::HIGHEST);

@@ -16,7 +16,7 @@ use super::{CHANNELS, NO_SERVER};
 /// Once an event has begun, or if it has no date, an older message is probably about a visit that is over.
 const AGE_MAX_MS: u64 = 30 * 86_400_000;
 
-/// Makes an event's skipped emails pending again. Returns `None` if that may have failed.
+/// Returns `None` if the rewind may have failed.
 pub async fn rewind(sale: &SaleHandle) -> Option<()> {
     let skipped = |sale: &Sale, now_ms| Some((first_skipped(sale, sale.position(NO_SERVER)?.next, now_ms)?, now_ms));
     let read = sale.read_or_cached(skipped, |_: &ArchiveSummary| Some(None));
@@ -32,12 +32,12 @@ pub fn first_skipped(sale: &Sale, end: u32, now_ms: u64) -> Option<u32> {
     if sale.event_ends_ms().is_some_and(|ends_ms| ends_ms <= now_ms) {
         return None;
     }
-    let (_, email, _) = CHANNELS.into_iter().find(|it| it.0 == PayloadKind::Email)?;
+    let (_, bit, _) = CHANNELS.into_iter().find(|(kind, ..)| *kind == PayloadKind::Email)?;
     let is_ahead = sale.event_starts_ms().is_some_and(|starts_ms| starts_ms > now_ms);
     // An earlier policy may have named a destination that sent emails.
     let is_skipped = |index: &u32| {
         let entry = sale.outbox_entry(*index);
-        entry.is_some_and(|it| it.delivered & email == 0 && (is_ahead || now_ms.saturating_sub(it.at_ms) < AGE_MAX_MS))
+        entry.is_some_and(|it| it.delivered & bit == 0 && (is_ahead || now_ms.saturating_sub(it.at_ms) < AGE_MAX_MS))
     };
     (0..end).rev().take_while(is_skipped).last()
 }

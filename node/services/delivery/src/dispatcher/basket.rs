@@ -1,5 +1,5 @@
-//! The one email that confirms a basket. The first event sends it, and the leader of each other event renders that
-//! event's section.
+//! Builds the one email that confirms a *basket*, a purchase in several events. The first event sends it, and the
+//! leader of each other event renders that event's section.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -99,17 +99,13 @@ impl Sections {
 
     /// Renders an order of an event that this node leads.
     pub async fn render(&self, request: RenderSectionRequest) -> anyhow::Result<RenderSectionResponse> {
-        let (router, event_id) = (self.router()?, request.event_id);
+        let (router, event_id) = (self.router()?, SaleId(request.event_id));
         let order = OrderId(u128::from_be_bytes(request.order_id[..].try_into()?));
-        let replica = router.replica(SaleId(event_id)).context("it is not on this node")?;
+        let replica = router.replica(event_id).context("it is not on this node")?;
         replica.read_barrier().await?;
         let read = replica.read(move |sale| {
-            (
-                sale.is_basket_settling(order),
-                Draft::basket_section(sale, order),
-                SaleFacts::read(sale),
-                sale.ticket_secret().is_some(),
-            )
+            let (is_settling, has_secret) = (sale.is_basket_settling(order), sale.ticket_secret().is_some());
+            (is_settling, Draft::basket_section(sale, order), SaleFacts::read(sale), has_secret)
         });
         let (is_settling, draft, facts, has_secret) = read.await?;
         ensure!(!is_settling, "its order has not been placed yet");
@@ -127,7 +123,7 @@ impl Sections {
         let (names, resources, layout) = (self.names.clone(), Arc::clone(&self.resources), replica.layout().await?);
         let render = move || -> anyhow::Result<Option<Notice>> {
             let map = router.map().context("the node is shutting down")?;
-            let event = map.sales.get(&event_id).context("it was deleted")?;
+            let event = map.sales.get(&event_id.0).context("it was deleted")?;
             let context = RenderContext::new(&resources, &map, event, facts, names.map(&layout)?);
             Ok(draft.notice(&context.with_logo(router.cluster()), request.with_files))
         };

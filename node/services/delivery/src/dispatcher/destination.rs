@@ -8,7 +8,7 @@ use std::time::Duration;
 use onsale_actors::SaleHandle;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::Breaker;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::CAUSE_MAX;
 use onsale_engine::customers::Customers;
@@ -69,8 +69,19 @@ pub(crate) struct EventState {
     pub context: LazyLock<anyhow::Result<RenderContext>, MakeContext>,
 }
 
-/// The outcome of an attempt, the command that stores the receiver's reference, and a delivered message's slot.
-pub(crate) type AttemptResult = (Outcome, Option<Service>, Option<Slot>);
+pub(crate) struct AttemptResult {
+    pub outcome: Outcome,
+    /// The command that stores the receiver's reference.
+    pub receipt: Option<Service>,
+    /// Held by a delivered message.
+    pub slot: Option<Slot>,
+}
+
+impl From<Outcome> for AttemptResult {
+    fn from(outcome: Outcome) -> AttemptResult {
+        AttemptResult { outcome, receipt: None, slot: None }
+    }
+}
 
 /// Returns whether a destination is a webhook or a directory, which a program reads.
 pub fn is_webhook(config: &DestinationConfig) -> bool {
@@ -117,7 +128,7 @@ impl Destination {
     }
 
     pub(crate) async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job, claim: Claim) -> AttemptResult {
-        let event_id = event.sale.id().0;
+        let event_id = event.sale.id();
         match Arc::clone(&self).start(event, job, claim).await {
             Ok(result) => result,
             Err(mut error) => {
@@ -125,7 +136,7 @@ impl Destination {
                 self.record_error(event_id, error.reason());
                 self.disable_if_gone(&error);
                 make_storable(error.cause_mut(), is_webhook(&self.config));
-                (Outcome::Undelivered(error), None, None)
+                Outcome::Undelivered(error).into()
             }
         }
     }
@@ -147,13 +158,13 @@ impl Destination {
         }
         // Reading only now lets a correction or an erasure apply to a message that has waited.
         let draft = event.sale.read(move |sale| {
-            // Sequence numbers start at 1, and outbox indexes at 0. Resetting a test sale makes its messages obsolete.
+            // Sequence numbers start at 1, and outbox indexes at 0.
             Draft::read(sale, job.sequence - 1, kind, partner)
                 .filter(|_| sale.reset_count() == resets)
                 .map(|draft| (draft, sale.extensions().moved.last_request))
         });
         let Some((mut draft, hall_move)) = draft.await.map_err(unavailable)? else {
-            return Ok((Outcome::Obsolete, None, None));
+            return Ok(Outcome::Obsolete.into());
         };
         // Only the next attempt knows the new venue and the names of its seats.
         if hall_move != event.hall_move {
@@ -219,7 +230,7 @@ impl Destination {
         let ready = || claim.wait().then_some(()).ok_or_else(|| unavailable("the delivery was interrupted"));
         let result = self.adapter.deliver_when(&message, &sections, &ready);
         if claim.was_refused() {
-            return Ok((Outcome::Cancelled, None, None));
+            return Ok(Outcome::Cancelled.into());
         }
         let receipt = result.map_err(|mut error| {
             let cause = error.cause_mut().text_mut();
@@ -235,7 +246,7 @@ impl Destination {
             destination: self.config.name.clone(),
             text: receipt.reference,
         });
-        Ok((Outcome::Delivered, record, claim.into_slot()))
+        Ok(AttemptResult { outcome: Outcome::Delivered, receipt: record, slot: claim.into_slot() })
     }
 
     /// Makes one attempt at a message that is in no outbox.
@@ -260,7 +271,7 @@ impl Destination {
             let mut cause = error.cause().clone();
             let text = cause.text_mut();
             *text = masked(text, |it| to.redact(it));
-            self.record_error(0, storable(&cause.to_string(), is_webhook(&self.config)));
+            self.record_error(SaleId(0), storable(&cause.to_string(), is_webhook(&self.config)));
         }
         result
     }
@@ -281,8 +292,7 @@ impl Destination {
         Ok(connection)
     }
 
-    /// Reserves the next start time under the rate limit, and waits for it. At 10 messages per second, three
-    /// simultaneous callers start after 0, 100 and 200 ms.
+    /// Reserves the next start time under the rate limit, and waits for it.
     async fn throttle(&self) {
         let now = Instant::now();
         let start = {
@@ -322,8 +332,13 @@ impl Destination {
         }
     }
 
-    pub(crate) fn record_error(&self, event_id: u64, reason: String) {
-        tracing::warn!(destination = self.config.name, event_id, why = reason, "a notification could not be delivered");
+    pub(crate) fn record_error(&self, event_id: SaleId, reason: String) {
+        tracing::warn!(
+            destination = self.config.name,
+            event_id = event_id.0,
+            why = reason,
+            "a notification could not be delivered"
+        );
         *lock(&self.last_error) = reason;
     }
 }
@@ -332,7 +347,7 @@ fn unavailable(reason: impl ToString) -> DeliveryError {
     DeliveryError::Later { why: reason.to_string().into(), after: None }
 }
 
-/// Removes the recipient from a cause. A copy's refusal quotes nobody, even if it shares a word with an address.
+/// Removes the recipient from a cause. A test copy's refusal quotes nobody, even if it shares a word with an address.
 fn masked(cause: &str, redact: impl FnOnce(&str) -> String) -> String {
     let refusal = onsale_post::COPY_REFUSAL;
     if cause.contains(refusal) { refusal.to_owned() } else { without_addresses(&redact(cause)) }
@@ -349,15 +364,10 @@ fn without_addresses(cause: &str) -> String {
 /// Returns the part of a cause that is safe to keep after personal data is erased. A webhook's response can quote
 /// anything from its payload.
 pub fn storable(cause: &str, is_webhook: bool) -> String {
-    let words_max = if is_webhook && cause.starts_with("HTTP ") {
-        2 // Only "HTTP" and the status.
-    } else {
-        usize::MAX
-    };
+    // Of a response, keep only "HTTP" and the status.
+    let words_max = if is_webhook && cause.starts_with("HTTP ") { 2 } else { usize::MAX };
     let mut cause = Vec::from_iter(cause.split(' ').take(words_max)).join(" ");
-    while cause.len() > CAUSE_MAX {
-        cause.pop();
-    }
+    cause.truncate(cause.floor_char_boundary(CAUSE_MAX));
     cause
 }
 

@@ -18,9 +18,10 @@ use crate::messages::Draft;
 
 /// Tickets do not wait longer for an invoice, which is on the order's page too.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// A document may precede its email's cause by this much, such as in another event of a basket.
+/// How much older than the email's outbox entry a document may be, for example in another event of a basket.
 const MARGIN_MS: u64 = 60_000;
 
+/// Leaves out a document whose customer the event no longer knows (`is_known`), as after an erasure.
 pub async fn find(router: &ClusterRouter, event: SaleId, draft: &Draft) -> Option<Vec<(Record, Person)>> {
     let (order, partner, at_ms) = draft.billed_order()?;
     let customers = Customers::of(router).filter(|_| is_own_shop(router.cluster(), partner))?;
@@ -32,7 +33,7 @@ pub async fn find(router: &ClusterRouter, event: SaleId, draft: &Draft) -> Optio
     for event in events {
         let read = timeout_at(deadline, customers.invoices_of(event, vec![order], false));
         for (actor, records) in read.await.ok()?.ok()? {
-            let decryptor = Decryptor::unmasked(router.master_file(), actor.0);
+            let decryptor = Decryptor::unmasked(router.master_file(), actor);
             let sources = Vec::from_iter(records.iter().map(|(it, is_known)| (it.document.source, *is_known)));
             for (index, (record, is_known)) in records.into_iter().enumerate() {
                 let is_readable = is_known || (record.customer.is_some() && starts_with_correction(&sources[index..]));

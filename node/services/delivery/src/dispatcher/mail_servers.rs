@@ -35,8 +35,7 @@ impl Dispatcher {
         if name != STORED_SERVER {
             let reason =
                 if name == NO_SERVER { NOT_SET_UP } else { "the leader's configuration has no such destination" };
-            let destination = self.destinations.get(name).cloned();
-            return destination.ok_or_else(|| reason.into());
+            return self.destinations.get(name).cloned().ok_or_else(|| reason.into());
         }
         self.stored_destination(self.stored_server(organiser).ok_or(NOT_SET_UP)?)
     }
@@ -115,8 +114,7 @@ impl Dispatcher {
 
     /// Returns the adapter for an email to staff. A privileged link is never sent through an untrusted server.
     pub fn staff_adapter(&self, organiser: &str, is_privileged: bool) -> Result<Arc<dyn Adapter>, Message> {
-        let stored = self.stored_server(organiser).filter(|server| server.is_trusted || !is_privileged);
-        match stored {
+        match self.stored_server(organiser).filter(|server| server.is_trusted || !is_privileged) {
             Some(server) => Ok(Arc::clone(&self.stored_destination(server)?.adapter)),
             None => self.adapter(self.configured_email(organiser, NO_SERVER)).ok_or_else(|| NOT_SET_UP.into()),
         }
@@ -136,7 +134,7 @@ impl Dispatcher {
         } else if self.stored_server(&server.organiser).as_ref() == Some(server) {
             self.staff_adapter(&server.organiser, false).ok()
         } else {
-            Some(self.open_server(server).ok()?.1)
+            self.open_server(server).ok().map(|(_, adapter)| adapter)
         }
     }
 

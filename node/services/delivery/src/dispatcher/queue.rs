@@ -257,9 +257,9 @@ impl Queue {
                 item.defer(reason.to_string(), now_ms);
                 item.end(State::Failed);
             }
-            Outcome::Undelivered(DeliveryError::Deferred { why: reason, after }) if reorders_freely => {
+            Outcome::Undelivered(DeliveryError::Deferred { why, after }) if reorders_freely => {
                 let delay_ms = after.unwrap_or_default().as_millis() as u64;
-                item.defer(reason.to_string(), now_ms + delay_ms);
+                item.defer(why.to_string(), now_ms + delay_ms);
                 if item.message.attempts >= ATTEMPTS_MAX {
                     item.end(State::Failed);
                 }
@@ -376,12 +376,11 @@ impl Queue {
     /// and any following ones that wait behind an earlier message of their order.
     fn frontier(&self) -> (u32, u32) {
         let changed = self.items.iter().rfind(|(_, item)| item.is_changed);
-        let passed = changed.map_or(0, |(sequence, _)| *sequence);
-        let passed = passed.max(self.recorded);
+        let passed = changed.map_or(0, |(sequence, _)| *sequence).max(self.recorded);
         let open = self.items.range(..=passed).filter(|(_, it)| it.is_open());
         let blocked: HashSet<OrderId> = open.filter_map(|(_, item)| item.message.order).collect();
-        let mut rest = self.items.range(passed + 1..).map(|(_, it)| &it.message);
-        let first = rest.find(|it| it.order.is_none_or(|order| !blocked.contains(&order)));
+        let mut later = self.items.range(passed + 1..).map(|(_, it)| &it.message);
+        let first = later.find(|it| it.order.is_none_or(|order| !blocked.contains(&order)));
         first.map_or((self.scanned, self.previous), |first| (first.sequence - 1, first.previous))
     }
 
@@ -427,7 +426,7 @@ impl Item {
     }
 }
 
-/// Doubles a delay, up to five minutes: 500, 1,000, 2,000 ms and so on. Limiting the shift to 16 prevents overflow.
+/// Doubles a delay, up to five minutes. Limiting the shift to 16 prevents overflow.
 fn backoff_ms(first_ms: u64, doublings: u32) -> u64 {
     BACKOFF_MS_MAX.min(first_ms << doublings.min(16))
 }

@@ -81,11 +81,10 @@ impl<'a> Session<'a> {
             let is_legacy_event = sale.after_sale_header().default_email.is_empty();
             (sale.reset_count(), has_secret, is_legacy_event)
         });
-        let (resets, has_secret, is_legacy_event) = read.await?;
+        let (reset_count, has_secret, is_legacy_event) = read.await?;
         if !has_secret {
             make_ticket_secret(sale).await?;
         }
-        let connections = destination.config.connections();
         let reordering = allowed_reordering(&destination.config, is_legacy_event);
         let mut session = Session {
             unrecorded: Unrecorded::default(),
@@ -93,8 +92,8 @@ impl<'a> Session<'a> {
             dispatcher,
             destination,
             sale,
-            reset_count: resets,
-            queue: Queue::new(from, reordering, connections),
+            reset_count,
+            queue: Queue::new(from, reordering, destination.config.connections()),
             attempts: JoinSet::new(),
             receipts: Vec::new(),
             read_at: (Instant::now(), 0),
@@ -128,11 +127,11 @@ impl<'a> Session<'a> {
     async fn refill(&mut self) -> anyhow::Result<Option<Arc<EventState>>> {
         const STOPPING: &str = "the node is shutting down";
         const NO_EVENT: &str = "the event is not in the cluster map";
-        let (config, event_id) = (&self.destination.config, self.sale.id().0);
+        let (config, event_id) = (&self.destination.config, self.sale.id());
         let router = self.dispatcher.router.upgrade().context(STOPPING)?;
         let map = router.map().context(STOPPING)?;
         let decryptor = Decryptor::unmasked(router.master_file(), event_id);
-        let event = map.sales.get(&event_id).context(NO_EVENT)?;
+        let event = map.sales.get(&event_id.0).context(NO_EVENT)?;
         ensure!(serves(config, &event.organiser), "the destination is restricted to another organiser");
         let partner = super::partner_of(&map, config)?;
 
@@ -166,13 +165,12 @@ impl<'a> Session<'a> {
             let updated = Arc::make_mut(&mut map).schedule_sale(&schedule);
             updated.ok().context(NO_EVENT)?;
         }
-        let event = map.sales.get(&event_id).cloned().context(NO_EVENT)?;
+        let event = map.sales.get(&event_id.0).cloned().context(NO_EVENT)?;
         let (names, layout) = (self.dispatcher.names.clone(), self.sale.layout().await?);
         let resources = Arc::clone(&self.dispatcher.resources);
         let cluster = router.cluster().cloned();
         let context: MakeContext = Box::new(move || {
-            let seats = names.shared_map(&layout)?;
-            let context = RenderContext::new(&resources, &map, &event, facts, seats);
+            let context = RenderContext::new(&resources, &map, &event, facts, names.shared_map(&layout)?);
             Ok(context.with_logo(cluster.as_ref()))
         });
         Ok(Some(Arc::new(EventState {
@@ -213,7 +211,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn finish(&mut self, (job, permit, (outcome, receipt, slot)): Finished) {
+    fn finish(&mut self, (job, permit, AttemptResult { outcome, receipt, slot }): Finished) {
         let is_healthy = self.queue.finish(job, outcome, self.now_ms());
         if let Some((permit, is_healthy)) = permit.zip(is_healthy) {
             permit.record_outcome(is_healthy);
@@ -283,8 +281,7 @@ impl<'a> Session<'a> {
     fn take_progress(&mut self) -> Option<Service> {
         let progress = self.queue.take_progress()?;
         let (destination, resets) = (self.destination.config.name.clone(), self.reset_count);
-        let payload_kind = self.destination.config.carries;
-        let channel = CHANNELS.iter().find(|(kind, ..)| *kind == payload_kind);
+        let channel = CHANNELS.iter().find(|(kind, ..)| *kind == self.destination.config.carries);
         let attempts = Attempts { channel: channel.map_or(0, |(_, bit, _)| *bit), destination, resets, ..progress };
         Some(Service::RecordAttempts { attempts })
     }

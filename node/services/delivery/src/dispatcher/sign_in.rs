@@ -20,7 +20,7 @@ use super::destination::SIGN_INS_MAX;
 use super::{Dispatcher, NO_SERVER};
 
 const PER_MAILBOX_AND_HOUR: u32 = 20;
-/// What an email costs of the reserve, which thus allows one every 15 minutes.
+/// An email from a mailbox's reserve counts as this many, which allows one every 15 minutes.
 const RESERVE_COST: usize = 5;
 /// The pause before each attempt.
 const PAUSES_S: [u64; 4] = [0, 5, 30, 120];
@@ -43,8 +43,7 @@ impl Notifications for Dispatcher {
 
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
         let destination = self.sign_in_destination(&email.organiser).ok_or(NotQueued::NoServer)?;
-        let map = self.router.upgrade().and_then(|router| router.map());
-        let map = map.ok_or(NotQueued::Busy)?;
+        let map = self.router.upgrade().and_then(|router| router.map()).ok_or(NotQueued::Busy)?;
         let limit = &self.sign_ins.limit;
         let mut recent = lock(&self.sign_ins.recent);
         if recent.contains(&(email.partner, email.key)) {
@@ -53,13 +52,13 @@ impl Notifications for Dispatcher {
         if let BreakerState::Open | BreakerState::HeldOpen = destination.breaker.current_state() {
             return Err(NotQueued::Busy);
         }
-        let slot = Arc::clone(&destination.sign_ins).try_acquire_owned();
-        let slot = slot.map_err(|_| NotQueued::Busy)?;
+        let slot = Arc::clone(&destination.sign_ins).try_acquire_owned().map_err(|_| NotQueued::Busy)?;
         let inbox = onsale_units::email::inbox(&email.to.mail).unwrap_or_default();
         limit
             .check((email.partner, hash_key(inbox)), 1)
             .or_else(|over| {
-                // A stranger can use up the inbox's allowance with tags, so an address without one has a reserve.
+                // A stranger can use up a mailbox's allowance through `name+tag@` addresses, so the plain address
+                // has a reserve, which is counted under its inverted hash.
                 let address = onsale_units::email::address(&email.to.mail).filter(|it| !it.contains('+'));
                 limit.check((email.partner, !hash_key(address.ok_or(over)?)), RESERVE_COST)
             })

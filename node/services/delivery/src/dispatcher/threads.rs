@@ -1,7 +1,7 @@
 //! The threads that render and send messages. The destinations' connections limit their number.
 //!
-//! They are not those of the node's runtime: a receiver may take minutes, which must not delay a shutdown, and a thread
-//! cannot get its priority back.
+//! They are separate from the node's runtime, because a receiver that takes minutes must not delay a shutdown, and a
+//! thread whose priority was lowered cannot raise it again.
 
 use std::io;
 use std::sync::LazyLock;

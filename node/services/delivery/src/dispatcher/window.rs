@@ -47,7 +47,7 @@ impl Unrecorded {
     }
 
     pub fn oldest(&self) -> Option<Instant> {
-        self.deliveries.first().map(|it| it.0)
+        self.deliveries.first().map(|(at, ..)| *at)
     }
 
     pub(crate) fn is_stalled(&self) -> bool {
@@ -78,7 +78,7 @@ impl Unrecorded {
 
     /// Forgets the deliveries of a committed record.
     pub fn retain(&mut self, is_unrecorded: impl Fn(u32) -> bool) {
-        self.deliveries.retain(|it| is_unrecorded(it.1));
+        self.deliveries.retain(|(_, sequence, _)| is_unrecorded(*sequence));
         self.is_stalled &= !self.deliveries.is_empty();
     }
 }
@@ -89,7 +89,7 @@ impl Window {
         Window { size, slots: Arc::new(Semaphore::new(size)) }
     }
 
-    /// Returns whether sending would stall if these slots stayed occupied any longer.
+    /// Returns whether a sale should record now: it occupies half of the window, or an eighth of a full one.
     pub(crate) fn is_short_of(&self, occupied: usize) -> bool {
         2 * occupied >= self.size || (8 * occupied >= self.size && self.slots.available_permits() == 0)
     }

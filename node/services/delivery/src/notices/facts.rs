@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use onsale_api::prices::price_message;
 use onsale_api::sets::set_of;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::order::Order;
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::{Phase, Rejection};
@@ -65,7 +65,7 @@ pub struct Facts {
 pub struct SeasonFacts {
     pub codes: BTreeMap<TicketNumber, String>,
     /// Its events and the provider's payment for all of them, if this is the first.
-    pub event_ids: Vec<u64>,
+    pub event_ids: Vec<SaleId>,
     pub paid: Option<i64>,
 }
 
@@ -273,8 +273,7 @@ impl Facts {
             }
             OutboxTopic::RenewalInvited => {
                 let invitation = sale.renewal_invitation(order()?.id, sale.now_ms())?;
-                let email_changes = sale.email_changes(order()?.id);
-                let code = invitation.period.code_after(order()?.id, email_changes);
+                let code = invitation.period.code_after(order()?.id, sale.email_changes(order()?.id));
                 (Occasion::Renewal(Arc::clone(invitation), code), None)
             }
             // A cancellation makes all the remaining topics obsolete.
@@ -284,8 +283,7 @@ impl Facts {
             OutboxTopic::GiftCameBack { place } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
                 let giver = sale.contact(order()?.id).cloned();
-                let occasion = Occasion::GiftOffered(ticket(place), giver, String::new());
-                (occasion, Some(place))
+                (Occasion::GiftOffered(ticket(place), giver, String::new()), Some(place))
             }
             OutboxTopic::GiftPassedOn { place, .. } => (Occasion::Given(ticket(place)), Some(place)),
             OutboxTopic::EventMoved => (Occasion::Moved, None),
@@ -305,11 +303,10 @@ impl Facts {
             OutboxTopic::AvailableAgain { until_ms } => (Occasion::WaitingList { until_ms }, None),
             _ => return None,
         };
-        let schedule = sale.after_sale_header().schedule;
         let mut facts = Facts {
             occasion,
             at_ms: entry.at_ms,
-            starts_at_ms: schedule.and_then(|schedule| schedule.starts_at_ms),
+            starts_at_ms: sale.after_sale_header().schedule.and_then(|schedule| schedule.starts_at_ms),
             ..Facts::default()
         };
         if let Some(hold) = &hold {
@@ -322,9 +319,7 @@ impl Facts {
             facts.add_order(sale, entry, &order()?, place)?;
         }
         match facts.occasion {
-            Occasion::SlowPayment(_) => {
-                facts.is_section_cancelled = status != EventStatus::Cancelled;
-            }
+            Occasion::SlowPayment(_) => facts.is_section_cancelled = status != EventStatus::Cancelled,
             Occasion::Reversal(..) | Occasion::GiftCancelled => {
                 facts.add_cancelled_sections(sale, order()?.id, entry.at_ms);
             }
@@ -333,7 +328,7 @@ impl Facts {
         Some(facts)
     }
 
-    /// Dates a message about cancelled sections by them, and not by the tickets that remain.
+    /// Gives a message about cancelled sections their start times, instead of those of the remaining tickets.
     fn add_cancelled_sections(&mut self, sale: &Sale, order: OrderId, at_ms: u64) {
         let reversal = match &self.occasion {
             Occasion::Reversal(reversal, _) => Some(reversal),
@@ -374,15 +369,16 @@ impl Facts {
         let card = |it: &TicketFacts| Some((it.ticket.number, sale.sold_gift_card(&it.ticket)?));
         self.gift_cards = tickets.iter().filter_map(card).collect();
         self.refunds_to_gift_card = sale.uses_gift_card(order.id);
-        self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|it| it.0);
+        self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|(code, _)| code);
         let all_count = tickets.len();
+        let refund_until_ms = match sale.after_sale_header().status {
+            EventStatus::Postponed { answer_until_ms, .. } if sale.has_full_refund(order.id, entry.at_ms) => {
+                Some(answer_until_ms)
+            }
+            _ => None,
+        };
         let mut gifts = tickets.iter().filter_map(|it| sale.gift(it.ticket.number));
-        if let EventStatus::Postponed { answer_until_ms, .. } = sale.after_sale_header().status
-            && sale.has_full_refund(order.id, entry.at_ms)
-            && gifts.any(|gift| !gift.is_pending)
-        {
-            self.gift_refund_until_ms = Some(answer_until_ms);
-        }
+        self.gift_refund_until_ms = refund_until_ms.filter(|_| gifts.any(|gift| !gift.is_pending));
         if self.occasion.has_codes() {
             // Withhold the codes of tickets that are offered for resale, and do not show a buyer those they gave away.
             tickets.retain(|item| {
@@ -402,12 +398,7 @@ impl Facts {
             is_season: sale.season(order.id).is_some(),
             is_refunded: sale.after_sale_record(order.id).is_some_and(|after_sale| after_sale.returned > 0),
             has_hidden_tickets: tickets.len() < all_count,
-            refund_until_ms: match sale.after_sale_header().status {
-                EventStatus::Postponed { answer_until_ms, .. } if sale.has_full_refund(order.id, entry.at_ms) => {
-                    Some(answer_until_ms)
-                }
-                _ => None,
-            },
+            refund_until_ms,
         });
         self.group = sale.group_membership(order.id).map(|it| it.stage);
         if let Some(season) = sale.season(order.id).filter(|_| is_buyer) {
@@ -415,7 +406,7 @@ impl Facts {
             let first = season.is_coordinator().then_some(&season.terms.first);
             self.season = SeasonFacts {
                 codes: tickets.iter().filter_map(code).collect(),
-                event_ids: season.others.iter().chain(first).map(|it| it.0).collect(),
+                event_ids: season.others.iter().chain(first).copied().collect(),
                 paid: sale.payment(order.id).map(|it| it.money.amount),
             };
         }
@@ -497,8 +488,7 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
 /// Returns the start times of seats that have no tickets.
 fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     // Only the first leg of a trip has a start of its own.
-    let transport_line = sale.inventory().line.as_ref();
-    let first_legs = transport_line.map(|_| sale.primary_places(seats));
+    let first_legs = sale.inventory().line.as_ref().map(|_| sale.primary_places(seats));
     let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
     let start = |section| Some((section, sale.product(section).starts_ms?));
     let sections = set_of(runs.iter().map(|run| run.section));
@@ -528,10 +518,8 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     for item in tickets {
         *lines.entry((item.terms.names.clone(), item.price.unwrap_or(0))).or_default() += 1;
     }
-    let funds = sale.funds(order.id).into_iter();
-    let vouchers = funds.filter(|fund| sale.source_kind(fund.source) == SourceKind::Voucher);
-    let occasion = purchase_occasion(sale, order);
-    let is_exchange = matches!(occasion, Occasion::Issued(IssueReason::Exchange));
+    let vouchers = sale.funds(order.id).into_iter().filter(|fund| sale.source_kind(fund.source) == SourceKind::Voucher);
+    let is_exchange = matches!(purchase_occasion(sale, order), Occasion::Issued(IssueReason::Exchange));
     let charged = match sale.payment(order.id) {
         Some(payment) => Some(payment.money.amount),
         // The partner's first cash flow is what it collected. A negative one is a refund, so nothing was charged.

@@ -52,14 +52,12 @@ impl Writer<'_> {
             is_total: false,
         };
         let optional = |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
-        let tickets = bill.tickets.iter();
-        let mut lines = Vec::from_iter(tickets.map(|((names, price), count)| {
-            let label = format!("{count} × {}", self.type_name(names));
-            line(&label, price * count)
-        }));
+        let mut lines = Vec::new();
+        for ((names, price), count) in &bill.tickets {
+            lines.push(line(&format!("{count} × {}", self.type_name(names)), price * count));
+        }
         for (name, amount) in bill.fees.iter().filter(|(_, amount)| *amount != 0) {
-            let label = self.context.performance.translate(name, self.tag);
-            lines.push(line(label, *amount));
+            lines.push(line(self.context.performance.translate(name, self.tag), *amount));
         }
         lines.extend(optional("price.premium", bill.premium));
         // Tax appears once: above the total if it is added to the prices, or below it if they include it.
@@ -91,8 +89,7 @@ impl Writer<'_> {
                 lines.extend(tiers);
                 break;
             }
-            let start_ms = terms.own_start_ms;
-            let date = start_ms.map_or_else(String::new, |at_ms| self.date("date.short", at_ms));
+            let date = terms.own_start_ms.map_or_else(String::new, |at_ms| self.date("date.short", at_ms));
             let label = language.list(&[self.type_name(&terms.names), date]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
             if !tiers.is_empty() && !lines.contains(&line) {

@@ -21,8 +21,8 @@ pub struct SlowPayment {
     pub transfer: Option<(BankAccount, String)>,
     /// Set if the message announces a new date or venue.
     pub refund_until_ms: Option<u64>,
-    /// Set if the money for a basket or an exchange has arrived and is refunded. It is the occasion's name.
-    pub refunded: Option<&'static str>,
+    /// The name of the text to use if the money for a basket or an exchange has arrived, but is refunded.
+    pub refund_occasion: Option<&'static str>,
 }
 
 impl SlowPayment {
@@ -45,11 +45,11 @@ impl SlowPayment {
                 until_ms: None,
                 transfer: None,
                 refund_until_ms: moved_since(0),
-                refunded: None,
+                refund_occasion: None,
             };
         };
         let (mut due, transfer) = (payment.money, payment.transfer());
-        let refunded = if stage != SlowPaymentStage::Failed || !payment.spans_events() {
+        let refund_occasion = if stage != SlowPaymentStage::Failed || !payment.spans_events() {
             due.amount -= transfer.map_or(0, |_| payment.received());
             None
         } else if payment.is_for_exchange() {
@@ -61,7 +61,7 @@ impl SlowPayment {
             stage,
             order,
             refund_until_ms: moved_since(payment.asked_at_ms),
-            refunded,
+            refund_occasion,
             due,
             // Use the hold's expiry if the payment's own deadline no longer applies: the payment has failed, or an
             // instalment arrived in the grace period after the deadline.
@@ -133,11 +133,10 @@ impl Writer<'_> {
             .filter(|(_, value)| !value.is_empty())
             .map(|(key, value)| (self.language.text(key).to_owned(), value))
             .collect();
-        let until = payment.until_ms.map(|at_ms| self.time(at_ms));
         NoticeKind::SlowPayment {
-            occasion: payment.refunded.unwrap_or(occasion),
+            occasion: payment.refund_occasion.unwrap_or(occasion),
             amount,
-            until: until.unwrap_or_default(),
+            until: payment.until_ms.map(|at_ms| self.time(at_ms)).unwrap_or_default(),
             bank_details,
         }
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use onsale_api::time_zone::Zone;
-use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::ids::{OrderId, SaleId, SeatRef};
 use onsale_core::ticket::Ticket;
 use onsale_domain::event::policy::RefundTier;
 use onsale_domain::sale::after_sale::{Reversal, ReversalReason};
@@ -34,12 +34,12 @@ fn context() -> RenderContext {
     profile.email = "tickets@riverside.example".into();
     RenderContext {
         season: Default::default(),
-        event_id: 7,
+        event_id: SaleId(7),
         resets: 0,
         test_mode: false,
         map: Arc::new(SeatMap { sections, ..SeatMap::default() }),
         tables: Vec::new(),
-        key: Some(EventKey::new(7, [7; 32])),
+        key: Some(EventKey::new(SaleId(7), [7; 32])),
         calendar_id: "07".into(),
         performance: Performance {
             name: "Twelfth Night".into(),
@@ -275,7 +275,7 @@ fn slow_payment_notices_have_bank_details_only_while_money_is_expected() {
             stage,
             order: ORDER,
             due: onsale_core::orders::Money::new("EUR", 9_400),
-            refunded: None,
+            refund_occasion: None,
             refund_until_ms: week_ms.filter(|_| name.ends_with("moved")),
             until_ms,
             transfer: is_transfer.then(|| (account.clone(), "RF18539007547034".into())),

@@ -36,13 +36,9 @@ impl Writer<'_> {
             };
         }
         // A ticket that is valid only as a rotating code gets no printed one.
-        let code = context
-            .key
-            .as_ref()
-            .filter(|_| !self.facts.is_rotating_only)
-            .map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
-        let season_code = self.facts.season.codes.get(&ticket.number);
-        let code = season_code.cloned().or(code);
+        let key = context.key.as_ref().filter(|_| !self.facts.is_rotating_only);
+        let own_code = key.map(|key| key.code(TicketId::from(ticket), ticket.kind.unwrap_or(0)));
+        let code = self.facts.season.codes.get(&ticket.number).cloned().or(own_code);
         let mut details = vec![
             self.detail("label.type", self.type_name(&item.terms.names)),
             self.detail("label.holder", item.holder.clone()),
@@ -63,8 +59,8 @@ impl Writer<'_> {
     }
 
     /// Returns an empty file for a notice without tickets. The PDF is in English if no font has the recipient's script.
-    /// `written` is empty, or the result of `tickets`.
-    pub(super) fn pdf(&self, written: &[NoticeTicket]) -> Vec<u8> {
+    /// `in_body` has the result of `tickets` for reuse, or is empty.
+    pub(super) fn pdf(&self, in_body: &[NoticeTicket]) -> Vec<u8> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
             || self.context.key.is_none()
@@ -77,18 +73,17 @@ impl Writer<'_> {
         let date = self.time(0);
         let samples = ["label.type", "seat.row", "terms.later"].map(|key| self.language.text(key));
         if self.check_text(&(samples.concat() + &date)) {
-            return self.print(written);
+            return self.print(in_body);
         }
         Writer { language: resources.languages.find("en"), tag: "en", ..*self }.print(&[])
     }
 
     /// Returns whether the fonts can print a text, and otherwise reports it to the event's staff.
     fn check_text(&self, text: &str) -> bool {
-        let printer = &self.context.resources.printer;
-        printer.can_print(text, Some(self.context.event_id))
+        self.context.resources.printer.can_print(text, Some(self.context.event_id))
     }
 
-    fn print(&self, written: &[NoticeTicket]) -> Vec<u8> {
+    fn print(&self, in_body: &[NoticeTicket]) -> Vec<u8> {
         let (language, profile) = (self.language, &self.context.profile);
         let performance = &self.context.performance;
         let count = self.facts.tickets.len().to_string();
@@ -97,7 +92,7 @@ impl Writer<'_> {
         let has_prices = self.bill().is_some() && season.is_none() && !is_gift_card;
         // The shop's prices include fees.
         let price_label = match self.bill() {
-            Some(bill) if bill.fees.iter().any(|fee| fee.1 > 0) => "label.price_before_fees",
+            Some(bill) if bill.fees.iter().any(|(_, amount)| *amount > 0) => "label.price_before_fees",
             _ => "label.price",
         };
         let first_date = match season {
@@ -106,7 +101,7 @@ impl Writer<'_> {
         };
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
             // The body may have added a ticket's own date to its details.
-            let ticket = written.get(index).filter(|_| item.terms.own_start_ms.is_none());
+            let ticket = in_body.get(index).filter(|_| item.terms.own_start_ms.is_none());
             let ticket = ticket.cloned().unwrap_or_else(|| self.ticket(item));
             let mut details = ticket.details;
             if let Some(price) = item.price.filter(|_| has_prices) {
@@ -154,7 +149,7 @@ impl Writer<'_> {
             tickets: pages.collect(),
         };
         for page in &document.tickets {
-            let details = page.details.iter().map(|it| &it.1);
+            let details = page.details.iter().map(|(_, value)| value);
             for text in details.chain([&page.title, &page.venue, &page.address, &page.seat, &profile.name]) {
                 self.check_text(text);
             }

@@ -4,8 +4,8 @@ use onsale_post::{Calendar, CalendarEntry};
 use onsale_units::calendar;
 use onsale_units::visit::{TicketTimes, Visit};
 
+use super::Writer;
 use super::facts::{Occasion, Terms, TicketFacts};
-use super::{Format, Writer};
 
 /// A ticket with more entry periods than this lists none of them.
 const PERIODS_MAX: usize = 4;
@@ -25,10 +25,7 @@ impl Writer<'_> {
 
     /// Writes a time for use in a sentence.
     pub(super) fn time(&self, at_ms: u64) -> String {
-        match self.format {
-            Format::Sms | Format::SmsTemplate => self.date("date.short", at_ms),
-            Format::Email | Format::Text => self.date("date.long", at_ms),
-        }
+        self.date(if self.format.is_sms() { "date.short" } else { "date.long" }, at_ms)
     }
 
     /// Writes the deadline of an admitted visitor, which is often minutes away. It names the time zone, because the
@@ -44,9 +41,7 @@ impl Writer<'_> {
     /// Writes the end of a period, without the date if the period began on that day.
     fn period_end(&self, pattern: &str, from_ms: u64, until_ms: u64) -> String {
         let day = |at_ms: u64| self.context.performance.zone.civil(at_ms as i64).date();
-        let is_same_day = day(from_ms) == day(until_ms);
-        let pattern = if is_same_day { "date.time" } else { pattern };
-        self.date(pattern, until_ms)
+        self.date(if day(from_ms) == day(until_ms) { "date.time" } else { pattern }, until_ms)
     }
 
     fn period(&self, pattern: &str, from_ms: u64, until_ms: Option<u64>) -> String {

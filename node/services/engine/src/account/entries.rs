@@ -21,11 +21,12 @@ pub(super) fn entry(
 ) -> Option<FeedEntry> {
     let mut entry =
         FeedEntry { event_id: position.event_id, test_mode: sale.rules().test_mode, ..FeedEntry::default() };
+    // The subject is an order's ID and time. `facts` distinguishes its entries of the same kind.
     let id = |subject: (u128, u64), kind: Kind, facts: [u64; 3]| {
         let bytes = (subject, (kind as u32, facts.to_vec())).to_bytes();
         format!("{:032x}", xxh3_128_with_seed(&bytes, position.event_id))
     };
-    // A change that has no time of its own is announced again after a rewind, which may have undone a later one.
+    // A change without a timestamp gets a new ID after a restore, which may have undone a later change.
     let place_in_feed = [position.history, cursor.epoch.into(), cursor.changed.into()];
     let (order, update) = match update {
         Update::Order(order, update) => (sale.order(order)?, update),

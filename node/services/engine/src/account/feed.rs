@@ -1,4 +1,4 @@
-//! Combines the groups' feeds into pages, and encodes the position between them.
+//! Builds a page of a partner's feed from every group's part, and encodes the position at which the next page starts.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use prost::Message as _;
 use tokio::time::{Instant, sleep};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, started_cluster};
+use super::{Account, AccountError, RETRY_DELAY, RETRY_PERIOD, ask_leader, started_cluster};
 use crate::routing::Router;
 
 const PAGE_MAX: u32 = 500;
@@ -29,8 +29,8 @@ impl Account {
         limit: u32,
         deadline: Instant,
     ) -> Result<ReadFeedResponse, AccountError> {
-        let skips_past = position.trim().eq_ignore_ascii_case("now");
-        let stored = self.parse_position(if skips_past { "" } else { position.trim() })?;
+        let starts_now = position.trim().eq_ignore_ascii_case("now");
+        let stored = self.parse_position(if starts_now { "" } else { position.trim() })?;
         let (mut groups, mut turn) = (Vec::new(), stored.turn);
         for &group_id in started_cluster(router)?.map().groups.keys() {
             let known = stored.groups.iter().find(|it| it.group_id == group_id);
@@ -38,14 +38,14 @@ impl Account {
         }
         let limit = if limit == 0 { PAGE_MAX } else { limit.min(PAGE_MAX) };
         // The answer must reach the caller before its deadline.
-        let deadline = Instant::now() + PATIENCE.min(deadline.duration_since(Instant::now()) * 9 / 10);
+        let deadline = Instant::now() + RETRY_PERIOD.min(deadline.duration_since(Instant::now()) * 9 / 10);
         let ask = |position: GroupPosition, limit: u32| {
             let query = AccountQuery {
                 active: None,
                 group_id: position.group_id,
                 partner_id: self.partner.0,
                 feed: Some(FeedQuery {
-                    position: (!skips_past).then_some(position),
+                    position: (!starts_now).then_some(position),
                     organiser: self.organiser.clone(),
                     limit,
                 }),
@@ -54,20 +54,23 @@ impl Account {
             ask_leader(router, query, deadline.min(Instant::now() + GROUP_TIMEOUT))
         };
         loop {
-            // Each group gets an equal share of the page, and one that has more then fills the rest.
+            // Each group gets an equal share of the page.
             let share = limit / groups.len() as u32;
-            let asked = Vec::from_iter(groups.iter().map(|group| ask(*group, share)));
+            let reads = Vec::from_iter(groups.iter().map(|group| ask(*group, share)));
             let (mut entries, mut behind, mut is_complete) = (Vec::new(), Vec::new(), true);
             let mut unavailable = BTreeSet::new();
-            for (at, part) in join_all(asked).await.into_iter().enumerate() {
+            for (at, part) in join_all(reads).await.into_iter().enumerate() {
                 is_complete &= part.is_ok();
                 if let Ok(part) = part {
                     groups[at] = part.position.unwrap_or(groups[at]);
                     entries.extend(part.entries);
                     unavailable.extend(part.unavailable_event_ids);
-                    behind.extend((!part.caught_up).then_some(at));
+                    if !part.caught_up {
+                        behind.push(at);
+                    }
                 }
             }
+            // The groups that have more entries take turns to fill the rest.
             if !behind.is_empty() {
                 let at = behind[turn as usize % behind.len()];
                 turn = turn.wrapping_add(1);

@@ -1,7 +1,7 @@
 //! Reads one group's part of a partner's feed, on its leader.
 //!
-//! A *pass* covers a range of the group's log, and visits the events that had entries in it by ID. An event that moves
-//! in has no known past in this log, so it is read from its start.
+//! A *pass* covers a range of the group's log, and visits the events that changed in it, in the order of their IDs. An
+//! event that was moved into the group has no earlier entries in this log, so it is read from its start.
 
 use std::time::Duration;
 
@@ -42,11 +42,11 @@ pub(super) async fn read(
 ) -> Result<AccountPart, FailureReason> {
     let (cluster, sales) = router.cluster().zip(router.local_sales()).ok_or(NoLeader)?;
     let history = history(cluster).ok_or(NoLeader)?;
-    let after = |read_index| GroupPosition { group_id, history, read_index, ..Default::default() };
+    let read_up_to = |read_index| GroupPosition { group_id, history, read_index, ..Default::default() };
     let mut position = match query.position {
-        None => after(index),
+        None => read_up_to(index),
         Some(it) if it.history == history && it.read_index.max(it.pass_index) <= index => it,
-        Some(_) => after(0),
+        Some(_) => read_up_to(0),
     };
     let (mut entries, mut bytes, started) = (Vec::new(), 0, Instant::now());
     let limit = query.limit as usize;
@@ -54,20 +54,20 @@ pub(super) async fn read(
         if position.pass_index <= position.read_index {
             position.pass_index = index;
         }
-        let pass = (position.read_index, position.pass_index);
-        let changed = sales.changed_after(group_id, pass.0).await.map_err(|_| NoLeader)?;
-        let first = position.event_id;
+        let pass @ (pass_start, pass_end) = (position.read_index, position.pass_index);
+        let changed = sales.changed_after(group_id, pass_start).await.map_err(|_| NoLeader)?;
+        let resume_id = position.event_id;
         for sale in changed {
             let event_id = sale.id().0;
             let is_visible = match &query.organiser {
                 Some(name) => cluster.map().sales.get(&event_id).map(|it| it.organiser == *name),
                 None => Some(true),
             };
-            if event_id < first || is_visible == Some(false) {
+            if event_id < resume_id || is_visible == Some(false) {
                 continue;
             }
-            if event_id > first {
-                position = GroupPosition { pass_index: pass.1, event_id, ..after(pass.0) };
+            if event_id > resume_id {
+                position = GroupPosition { pass_index: pass_end, event_id, ..read_up_to(pass_start) };
                 if started.elapsed() > TIME_MAX {
                     break 'page;
                 }
@@ -88,7 +88,7 @@ pub(super) async fn read(
                 break 'page;
             }
         }
-        position = after(pass.1);
+        position = read_up_to(pass_end);
     }
     let mut unavailable_event_ids = sales.frozen_events(group_id).await.map_err(|_| NoLeader)?;
     if let Some(name) = &query.organiser {

@@ -18,7 +18,7 @@ use onsale_map::{GroupId, Map, SaleEntry, SaleState};
 use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
 use tokio::time::{Instant, sleep};
 
-use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, started_cluster};
+use super::{Account, AccountError, RETRY_DELAY, RETRY_PERIOD, ask_leader, started_cluster};
 use crate::routing::Router;
 
 const EVENTS_PER_CALL: usize = 200;
@@ -40,10 +40,12 @@ impl Account {
         if cluster.is_stale(onsale_map::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));
         }
+
+        // List the period to read in each event.
         let mut organisers = BTreeMap::new();
         let active = super::active_events(router, self.organiser.as_deref(), period_ms, Some(self.partner)).await;
-        for id in active.unwrap_or_else(|| map.sales.keys().copied().collect()) {
-            let Some(event) = map.sales.get(&id) else {
+        for id in active.unwrap_or_else(|| map.sales.keys().copied().map(SaleId).collect()) {
+            let Some(event) = map.sales.get(&id.0) else {
                 continue;
             };
             if event.state != SaleState::Reserved
@@ -59,6 +61,8 @@ impl Account {
                 }
             }
         }
+
+        // Ask the groups' leaders for those periods.
         let (mut lines, mut answered_at) = (Vec::new(), Instant::now());
         while let Some((group_id, events)) = next_batch(&cluster.map(), &mut pending) {
             let query = AccountQuery {
@@ -76,7 +80,7 @@ impl Account {
                 Err(_) if Instant::now() >= deadline => {
                     return Err(AccountError::Failed(DeadlinePassed));
                 }
-                Err(NoLeader) if answered_at.elapsed() < PATIENCE => {
+                Err(NoLeader) if answered_at.elapsed() < RETRY_PERIOD => {
                     pending.extend(events);
                     pending.sort_by_key(|it| (it.event_id, it.from_ms));
                     sleep(RETRY_DELAY).await;
@@ -170,13 +174,12 @@ pub(super) async fn read(
 ) -> Result<AccountPart, FailureReason> {
     let mut part = AccountPart::default();
     for EventPeriod { event_id, from_ms, until_ms } in events {
-        let sale = router.replica(SaleId(event_id));
-        let sale = sale.filter(|it| it.group() == group).ok_or(NoLeader)?;
+        let sale = router.replica(SaleId(event_id)).filter(|it| it.group() == group).ok_or(NoLeader)?;
         let summary = sale.archived_partners().await;
         let lines = match summary.and_then(|it| archived_lines(&it, partner, from_ms..until_ms)) {
             Some(lines) => lines,
             None => match partner_sums(&sale, from_ms..until_ms).await {
-                Ok(sums) => sums.lines().filter(|it| it.0 == partner).map(|it| it.1).collect(),
+                Ok(sums) => sums.lines().filter(|(id, _)| *id == partner).map(|(_, line)| line).collect(),
                 Err(ReadFailure::Frozen) => return Err(SaleFrozen),
                 Err(_) => return Err(NoLeader),
             },

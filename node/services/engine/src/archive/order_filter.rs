@@ -1,14 +1,15 @@
-//! Decides whether an archived event may have an order that a search finds, so that the others stay on disk.
+//! A probabilistic filter that lets an order search skip archived events without a match. It has no false negatives: it
+//! must accept whatever `OrderSearch` in `onsale-reports` matches.
 //!
-//! It must accept whatever `OrderSearch` in `onsale-reports` matches. It keeps three bytes of a hash for each term, only
-//! in memory, and is dropped when its event is loaded, as for an erasure. People are spread over 64 *lanes*, so that one
-//! person's first name rarely combines with another's surname.
+//! It keeps three bytes of each term's hash, in memory, and is dropped when its event is loaded, as for an erasure.
+//! People are spread over 64 *lanes*, and all words of a search must be in one lane, so that one person's first name
+//! rarely matches together with another's surname.
 
 use std::ops::{Range, RangeInclusive};
 
 use onsale_api::privacy::{Person, normalize};
 use onsale_api::requests::parse_partner_key;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_domain::administration::import::barcode_key;
@@ -75,6 +76,7 @@ fn section_hashes(terms: Vec<String>) -> impl Iterator<Item = u64> {
     terms.into_iter().map(|term| Kind::Section.hash(term))
 }
 
+/// Replaces the hash's low bits with the lane of the person or section with this number.
 fn in_lane(hash: u64, number: u64) -> u64 {
     hash - hash % LANES + number % LANES
 }
@@ -97,8 +99,8 @@ fn bucket_of(hash: u64, buckets: usize) -> usize {
 }
 
 fn entry_of(hash: u64) -> [u8; 3] {
-    let [a, b, c, ..] = hash.to_le_bytes();
-    [a, b, c]
+    let [low, middle, high, ..] = hash.to_le_bytes();
+    [low, middle, high]
 }
 
 impl Hashes {
@@ -114,9 +116,10 @@ impl Hashes {
     fn lanes(&self, hash: u64) -> u64 {
         let (bucket, wanted) = (bucket_of(hash, self.starts.len() - 1), entry_of(hash));
         let mut lanes = 0;
-        for &[a, b, c] in &self.entries[self.starts[bucket] as usize..self.starts[bucket + 1] as usize] {
-            if c == wanted[2] && b == wanted[1] && u64::from(a ^ wanted[0]) < LANES {
-                lanes |= 1 << (u64::from(a) % LANES);
+        for &[low, middle, high] in &self.entries[self.starts[bucket] as usize..self.starts[bucket + 1] as usize] {
+            let differs_only_in_lane = high == wanted[2] && middle == wanted[1] && u64::from(low ^ wanted[0]) < LANES;
+            if differs_only_in_lane {
+                lanes |= 1 << (u64::from(low) % LANES);
             }
         }
         lanes
@@ -133,7 +136,7 @@ impl Hashes {
 }
 
 pub struct OrderFilter {
-    event_id: u64,
+    event_id: SaleId,
     orders: u32,
     placed_ms: RangeInclusive<u64>,
     /// `None` if the event's personal data or plan could not be read, so that any text may match.
@@ -141,7 +144,7 @@ pub struct OrderFilter {
 }
 
 impl OrderFilter {
-    pub(super) fn of(event_id: u64, sale: &Sale, layout: &[u8], master: Option<&MasterKeys>) -> OrderFilter {
+    pub(super) fn of(event_id: SaleId, sale: &Sale, layout: &[u8], master: Option<&MasterKeys>) -> OrderFilter {
         let (mut hashes, mut first_ms, mut last_ms) = (Vec::new(), u64::MAX, 0);
         for order in (0..sale.orders_placed()).filter_map(|it| sale.order(sale.nth_order(it)?)) {
             let order = sale.dated(order);
@@ -224,7 +227,7 @@ impl OrderQuery {
         whole.extend(season.map(|id| order_hash(OrderId(id))));
         let section = if text.contains('@') { "" } else { text };
         whole.extend(section_hashes(onsale_units::text::keys(section)));
-        let is_number = !matches!(TicketId::parse_display_number(0, text), Err(CodeError::NoNumber));
+        let is_number = !matches!(TicketId::parse_display_number(SaleId(0), text), Err(CodeError::NoNumber));
         OrderQuery {
             placed_ms,
             matches_all: text.is_empty() || (text.contains('/') && tickets.is_empty()),

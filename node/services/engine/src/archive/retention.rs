@@ -18,8 +18,8 @@ pub struct Expiries {
 impl Expiries {
     pub fn of(sale: &Sale) -> Expiries {
         let (vault, retention, mut oldest) = (sale.vault(), sale.retention(0), BTreeMap::new());
-        // Everything is overdue at the end of time, so this visits all envelopes. With an event end of 0, `retained_until_ms` is
-        // an envelope's creation time plus its retention period.
+        // Every envelope is overdue at `u64::MAX`. With an event end of 0, `retained_until_ms` is an envelope's
+        // creation time plus its retention period.
         for envelope in vault.overdue(0, u64::MAX).filter_map(|number| vault.get(number)) {
             let from_ms = retention.starts_ms(envelope);
             let oldest_ms = oldest.entry(vault.retained_until_ms(envelope, 0) - envelope.at_ms).or_insert(from_ms);
@@ -42,7 +42,6 @@ impl Expiries {
     /// if that is later.
     pub fn are_due(&self, starts_at_ms: u64, now_ms: u64) -> bool {
         let ends_ms = self.ends_ms.max(starts_at_ms);
-        let mut oldest = self.oldest.iter();
-        oldest.any(|(retention_ms, at_ms)| ends_ms.max(*at_ms).saturating_add(*retention_ms) <= now_ms)
+        self.oldest.iter().any(|(retention_ms, at_ms)| ends_ms.max(*at_ms).saturating_add(*retention_ms) <= now_ms)
     }
 }

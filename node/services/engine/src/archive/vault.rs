@@ -24,7 +24,7 @@ pub struct VaultSummary {
     has_unfolded: bool,
     /// The low bits of all search tags, sorted. Tags are keyed hashes, so collisions are rare.
     tags: Box<[u32]>,
-    /// What the organiser's customers must have of it.
+    /// The state of the organiser's copy of this event's contacts, once that copy is up to date.
     pub(crate) mirror: Mirror,
     pub(crate) has_unfiled_invoices: bool,
 }

@@ -22,7 +22,7 @@ pub(super) fn add(response: &mut SearchEventsResponse, hits: &[Hit]) {
 /// Counts the hits for each value, most frequent first. `value_of` also returns a currency's decimal places, or 0.
 fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> {
     let mut facets: BTreeMap<String, Facet> = BTreeMap::new();
-    for hit in hits {
+    for hit @ (entry, _) in hits {
         let Some((value, decimals)) = value_of(hit).filter(|(value, _)| !value.is_empty()) else {
             continue;
         };
@@ -33,7 +33,7 @@ fn count(hits: &[Hit], value_of: fn(&Hit) -> Option<(&str, u32)>) -> Vec<Facet> 
         });
         facet.events += 1;
         // Keep the first translation of the value that is found for each language.
-        for text in hit.0.listing.iter().flat_map(|listing| &listing.texts) {
+        for text in entry.listing.iter().flat_map(|listing| &listing.texts) {
             if facet.names.iter().all(|name| name.language != text.language)
                 && let Some(display) = text.names.iter().find(|display| display.name.eq_ignore_ascii_case(value))
             {

@@ -30,7 +30,7 @@ pub struct InvalidField(pub &'static str, pub Message);
 
 pub struct Search {
     words: Words,
-    /// How far from the words each event is that matches them.
+    /// For each event that matches `words`, how many of them it does not contain exactly.
     distances: BTreeMap<SaleId, usize>,
     kind: Option<text::Names>,
     place: text::Search,
@@ -39,7 +39,7 @@ pub struct Search {
     price: Option<(String, RangeInclusive<i64>)>,
     /// 0 matches every event, as does an empty `event_ids`.
     series_id: u64,
-    event_ids: BTreeSet<u64>,
+    event_ids: BTreeSet<SaleId>,
     organiser: Option<text::Names>,
     only_live: bool,
     /// Set if events that are over by this time are left out.
@@ -80,8 +80,7 @@ impl Search {
             bought_with_event_id: _,
         } = request;
         if event_ids.len() > PAGE_MAX {
-            let reason = format!("must have at most {PAGE_MAX} entries");
-            return Err(InvalidField("event_ids", reason.into()));
+            return Err(InvalidField("event_ids", format!("must have at most {PAGE_MAX} entries").into()));
         }
         let first_day = parse_day("first_day", first_day)?;
         let last_day = parse_day("last_day", last_day)?;
@@ -97,15 +96,14 @@ impl Search {
         }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
-            let reason = "is required when filtering by price";
-            return Err(InvalidField("currency", reason.into()));
+            return Err(InvalidField("currency", "is required when filtering by price".into()));
         }
         let price_range = price_least.unwrap_or(0)..=price_most.unwrap_or(i64::MAX);
         // `until_ms` is exclusive, and 0 means no limit.
         let last_ms = if *until_ms == 0 { i64::MAX } else { until_ms.saturating_sub(1) };
         Ok(Search {
             series_id: *series_id,
-            event_ids: event_ids.iter().copied().collect(),
+            event_ids: event_ids.iter().copied().map(SaleId).collect(),
             organiser: (!organiser.trim().is_empty()).then(|| text::Names::new([organiser])),
             only_live: *only_live,
             current_ms: only_current.then_some(now_ms as i64),
@@ -129,10 +127,7 @@ impl Search {
             page_size: match *page_size as usize {
                 0 => PAGE_DEFAULT,
                 size @ ..=PAGE_MAX => size,
-                _ => {
-                    let reason = format!("must be at most {PAGE_MAX}");
-                    return Err(InvalidField("page_size", reason.into()));
-                }
+                _ => return Err(InvalidField("page_size", format!("must be at most {PAGE_MAX}").into())),
             },
         })
     }
@@ -140,11 +135,11 @@ impl Search {
     /// Returns the events that can match. A search for what is on sale or still to come skips the finished ones.
     pub fn candidates(&self, router: &dyn Router) -> Vec<EventEntry> {
         let is_current = self.current_ms.is_some() || matches!(self.order, EventOrder::Hot | EventOrder::Upcoming);
-        // With words, the other events decide how far they are relaxed.
+        // A search with words needs the other events too, because they decide whether it tolerates typos.
         let ids = if !self.event_ids.is_empty() && self.words.is_empty() {
             let map = router.cluster().map(onsale_cluster::Cluster::map);
             map.map(|map| {
-                let is_created = |id: &u64| map.sales.get(id).is_some_and(|it| it.state != SaleState::Reserved);
+                let is_created = |id: &SaleId| map.sales.get(&id.0).is_some_and(|it| it.state != SaleState::Reserved);
                 Vec::from_iter(self.event_ids.iter().copied().filter(is_created))
             })
         } else if is_current {
@@ -155,7 +150,7 @@ impl Search {
             None
         };
         match ids {
-            Some(ids) => ids.into_iter().filter_map(|id| router.event(SaleId(id))).collect(),
+            Some(ids) => ids.into_iter().filter_map(|id| router.event(id)).collect(),
             None => router.events_after(SaleId(0), usize::MAX),
         }
     }
@@ -172,7 +167,7 @@ impl Search {
         has_name(self.kind.as_ref(), kind)
             && self.starts_ms.as_ref().is_none_or(starts)
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
-            && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale.0))
+            && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale))
             && self.ranking.as_ref().is_none_or(|events| events.contains(&entry.sale))
     }
 
@@ -271,10 +266,9 @@ impl Search {
                 (summary.sale_opens_at_ms != 0).then(|| (String::new(), summary.sale_opens_at_ms as i64))
             }
         });
-        let mut ranking = self.ranking.iter().flatten();
         // `false` sorts before `true`, so each flag puts the events that lack the next value last.
         (
-            ranking.position(|sale| *sale == entry.sale),
+            self.ranking.iter().flatten().position(|sale| *sale == entry.sale),
             self.distances.get(&entry.sale).copied(),
             primary.is_none(),
             primary,
@@ -293,8 +287,7 @@ fn has_name(filter: Option<&text::Names>, name: &str) -> bool {
 fn places<'a>(entry: &'a EventEntry, summary: Option<&'a SaleSummary>) -> Vec<&'a str> {
     let mut names = vec![entry.venue.as_str()];
     names.extend(entry.listing.iter().map(|listing| listing.city.as_str()));
-    let stops = summary.into_iter().flat_map(|summary| &summary.stops);
-    names.extend(stops.map(String::as_str));
+    names.extend(summary.into_iter().flat_map(|it| &it.stops).map(String::as_str));
     with_translations(entry, names)
 }
 

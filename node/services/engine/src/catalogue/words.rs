@@ -1,4 +1,5 @@
-//! Matches the words of a catalogue search against events, and relaxes them step by step while nothing matches.
+//! Matches the words of a catalogue search against events, exactly at first. If nothing matches, it allows
+//! one typo in each word, and then drops one word that no event has. Texts are compared in *folded* (normalised) form.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,12 +10,12 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Folded words that stand for each other.
 const CONJUNCTIONS: [&str; 6] = ["&", "+", "and", "et", "und", "y"];
 /// Folded words that an event need not contain: English, German, French and Spanish, one line each.
-const NEEDLESS: &str = "ticket tickets buy for at in the live near me \
+const STOP_WORDS: &str = "ticket tickets buy for at in the live near me \
     karte karten eintrittskarte eintrittskarten kaufen fur im der die das \
     billet billets billetterie places acheter pour le la les \
     entrada entradas boleto boletos comprar para en el los las";
 /// The same for Chinese and Japanese, which append them without a space. Folding turns hiragana into katakana.
-const NEEDLESS_ENDINGS: &str = "的门票 门票 門票 购票 订票 ノチケット チケット 入場券 前売リ券";
+const STOP_SUFFIXES: &str = "的门票 门票 門票 购票 订票 ノチケット チケット 入場券 前売リ券";
 /// In a shorter word, one different letter usually makes another word.
 const TYPO_CHARS_MIN: usize = 4;
 
@@ -54,8 +55,7 @@ impl Documents {
     pub fn get(&mut self, names: &[&str], descriptions: &[&str]) -> Arc<Document> {
         let texts = names.iter().chain(descriptions);
         let hash = texts.fold(names.len() as u64, |hash, text| xxh3_64_with_seed(text.as_bytes(), hash));
-        let entry = self.0.entry(hash);
-        Arc::clone(entry.or_insert_with(|| Arc::new(Document::new(names, descriptions))))
+        Arc::clone(self.0.entry(hash).or_insert_with(|| Arc::new(Document::new(names, descriptions))))
     }
 
     /// Starts again once old texts have piled up. An event has up to two documents: with and without its stops.
@@ -76,7 +76,7 @@ pub struct Words {
 impl Words {
     pub fn new(query: &str) -> Words {
         let words = query.split_whitespace().flat_map(Word::parse);
-        let (mut optional, mut required): (Vec<_>, Vec<_>) = words.partition(Word::is_needless);
+        let (mut optional, mut required): (Vec<_>, Vec<_>) = words.partition(Word::is_stop_word);
         if required.is_empty() {
             required = std::mem::take(&mut optional);
         }
@@ -90,11 +90,8 @@ impl Words {
     /// Returns, for each document that matches, how many of the words it lacks as they were typed.
     pub fn distances(&self, documents: &[Arc<Document>]) -> Vec<Option<usize>> {
         let attempt = |words: &[&Word], is_match: fn(&Word, &Document) -> bool| {
-            let distances = documents.iter().map(|document| {
-                let matches = words.iter().all(|word| is_match(word, document));
-                matches.then(|| self.distance(document))
-            });
-            let distances: Vec<_> = distances.collect();
+            let matches = |document: &Document| words.iter().all(|word| is_match(word, document));
+            let distances = Vec::from_iter(documents.iter().map(|it| matches(it).then(|| self.distance(it))));
             distances.iter().any(Option::is_some).then_some(distances)
         };
         let closest = |words: &[&Word]| attempt(words, Word::occurs).or_else(|| attempt(words, Word::nearly_occurs));
@@ -120,8 +117,7 @@ impl Words {
                 word.occurs(document)
             }
         };
-        let words = self.required.iter().chain(&self.optional);
-        words.filter(|word| !is_present(word)).count()
+        self.required.iter().chain(&self.optional).filter(|word| !is_present(word)).count()
     }
 }
 
@@ -136,7 +132,7 @@ impl Word {
     fn parse(typed: &str) -> Vec<Word> {
         let folded = text::fold(typed);
         let mut parts: Vec<&str> = typed.split(['&', '+']).collect();
-        if let Some(ending) = NEEDLESS_ENDINGS.split(' ').find(|it| folded.ends_with(*it)) {
+        if let Some(ending) = STOP_SUFFIXES.split(' ').find(|it| folded.ends_with(*it)) {
             parts = vec![&folded[..folded.len() - ending.len()], ending];
         } else if parts.iter().any(|part| part.len() < 3) {
             parts = vec![typed];
@@ -146,9 +142,9 @@ impl Word {
         words.filter(|word| !word.keys.is_empty()).collect()
     }
 
-    fn is_needless(&self) -> bool {
-        let mut needless = NEEDLESS.split(' ').chain(NEEDLESS_ENDINGS.split(' '));
-        is_conjunction(&self.keys[0]) || needless.any(|word| word == self.keys[0])
+    fn is_stop_word(&self) -> bool {
+        let mut stop_words = STOP_WORDS.split(' ').chain(STOP_SUFFIXES.split(' '));
+        is_conjunction(&self.keys[0]) || stop_words.any(|word| word == self.keys[0])
     }
 
     fn is_year(&self) -> bool {

@@ -110,8 +110,8 @@ async fn correction_in_either_direction_needs_no_restart() {
         let mut node = Node::start(CHECKPOINT, &[0]).await;
         assert_eq!(node.run(99, &[HOUR / 6]).await, (Provisional, 0));
         assert_eq!(node.run(20, &[-HOUR / 6]).await, (Confirmed, -HOUR / 6));
-        node.clock.update_events_ahead(&[(1, node.at(0)), (2, node.at(-HOUR / 6))]);
-        assert_eq!(node.clock.events_ahead(), [1]);
+        node.clock.update_events_ahead(&[(SaleId(1), node.at(0)), (SaleId(2), node.at(-HOUR / 6))]);
+        assert_eq!(node.clock.events_ahead(), [SaleId(1)]);
         node.run(0, &[jump]).await;
         assert_eq!(node.run(100, &[jump]).await, (Provisional, -HOUR / 6));
         node.readings.is_synchronised = true;

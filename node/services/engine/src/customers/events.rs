@@ -1,7 +1,7 @@
-//! Narrows the search for a buyer's orders to the current events, and the finished ones in which they are a contact.
+//! Selects the events to search for a buyer's orders: the current ones, and the finished ones that have their contact.
 //!
-//! An organiser's mirrors may lag, or may have lost updates in a restore. They are trusted only if their checksum equals
-//! that of the finished events on this node. Otherwise all of that organiser's events are searched.
+//! The organiser's copy of the contacts may lag, or may have lost updates in a restore. Unless its checksum equals that
+//! of the finished events on this node, all of the organiser's events are searched.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Customers {
     /// Returns `None` if the address has no key, so that every event must be searched.
-    pub(crate) async fn events_to_search(&self, organisers: &BTreeSet<String>, address: &str) -> Option<Vec<u64>> {
+    pub(crate) async fn events_to_search(&self, organisers: &BTreeSet<String>, address: &str) -> Option<Vec<SaleId>> {
         let master = self.router.master_file().read().ok()?;
         let deadline = Instant::now() + TIMEOUT;
         let (mut events, mut lookups) = (BTreeSet::new(), Vec::new());
@@ -35,7 +35,7 @@ impl Customers {
             if checksum != 0 {
                 let query = FindEvents {
                     key: address_key(&master, organiser, address)?,
-                    except: current.iter().copied().map(SaleId).collect(),
+                    except: current.iter().copied().collect(),
                 };
                 lookups.push(self.finished_events(organiser, query, checksum, deadline).boxed());
             }
@@ -53,10 +53,10 @@ impl Customers {
         query: FindEvents,
         checksum: u64,
         deadline: Instant,
-    ) -> Option<Vec<u64>> {
+    ) -> Option<Vec<SaleId>> {
         let lookup = self.organisers.query(organiser, &query, Freshness::Any);
         match timeout_at(deadline, lookup).await {
-            Ok(Ok((mirrored, events))) if mirrored == checksum => Some(events.into_iter().map(|it| it.0).collect()),
+            Ok(Ok((mirrored, events))) if mirrored == checksum => Some(Vec::from_iter(events)),
             _ => Some(self.router.timeline()?.all(Some(organiser))),
         }
     }

@@ -1,10 +1,10 @@
 //! Mirrors the contacts of the events that this node leads into their organisers.
 //!
-//! It compares checksums, and sends the blocks that differ. Its only durable state is the organiser's, so it resumes
-//! after any interruption, and stored events need no separate migration.
+//! Contacts are grouped in blocks, and only those whose checksums differ are sent. All durable state is the
+//! organiser's, so the work survives interruptions. A *quick* feed of a large vault compares only its new blocks.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -37,22 +37,23 @@ pub(super) struct Progress(Mutex<BTreeMap<SaleId, Slot>>);
 
 #[derive(Clone, Default)]
 struct Slot {
-    last: Option<Fed>,
-    /// Held during a comparison. A reader who needs none does not wait for it.
-    turn: Arc<tokio::sync::Mutex<()>>,
+    last: Option<LastFeed>,
+    /// Held during a comparison, so that an event has one at a time.
+    comparing: Arc<tokio::sync::Mutex<()>>,
 }
 
 #[derive(Clone, Copy)]
-struct Fed {
-    is_whole: bool,
+struct LastFeed {
+    /// Whether the whole vault is known to be mirrored.
+    is_complete: bool,
     version: Option<Version>,
-    head: Head,
+    counters: VaultCounters,
     mirror: Mirror,
 }
 
 /// While these counters stay the same, so do an event's contacts.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Head {
+pub(super) struct VaultCounters {
     envelopes: u32,
     live: u32,
     erased: u32,
@@ -60,12 +61,7 @@ pub(super) struct Head {
     pub archived: Option<Mirror>,
 }
 
-impl Progress {
-    fn slots(&self) -> MutexGuard<'_, BTreeMap<SaleId, Slot>> {
-        lock(&self.0)
-    }
-}
-
+/// An event's group and the number of entries that it has applied.
 type Version = (GroupId, u64);
 
 /// Returns a value that changes with the event, or `None` while it is changing.
@@ -86,7 +82,7 @@ impl Customers {
             let all = events_by_organiser(&map);
             if round.is_multiple_of(FULL_ROUND) {
                 last_events.clear();
-                self.progress.slots().retain(|event, _| self.led_replica(*event).is_some());
+                lock(&self.progress.0).retain(|event, _| self.led_replica(*event).is_some());
             }
             let last_versions = std::mem::take(&mut versions);
             for (organiser, events) in &all {
@@ -97,7 +93,8 @@ impl Customers {
                     .partition(|(id, now)| !is_due && now.is_some() && last_versions.get(id) == Some(now));
                 versions.extend(unchanged);
                 let ids = Vec::from_iter(changed.keys().copied());
-                if !ids.is_empty() && self.feed(organiser, ids, false).await.is_ok() {
+                let is_quick = false;
+                if !ids.is_empty() && self.feed(organiser, ids, is_quick).await.is_ok() {
                     versions.extend(changed);
                 }
             }
@@ -113,20 +110,21 @@ impl Customers {
         replica.filter(|it| self.cluster.leader(it.group()) == Some(self.cluster.node_id()))
     }
 
-    /// Drops the events that were deleted or have another organiser, and returns them. This node's map may lag, so an
-    /// event must also have been missing in the last round.
-    async fn drop_missing(&self, last: BTreeSet<(u64, SaleId)>) -> BTreeSet<(u64, SaleId)> {
+    /// Drops the mirrors of events that were deleted or have another organiser. This node's map may lag, so an event
+    /// must also have been missing in the `last` round. Returns the organiser and event IDs to check again.
+    async fn drop_missing(&self, last: BTreeSet<(SaleId, SaleId)>) -> BTreeSet<(SaleId, SaleId)> {
         let (map, mut missing) = (self.cluster.map(), BTreeSet::new());
         for (id, entry) in &map.organisers {
-            if self.led_replica(SaleId(*id)).is_none() {
+            let actor = SaleId(*id);
+            if self.led_replica(actor).is_none() {
                 continue;
             }
             let organiser = entry.organiser.as_str();
             for event in self.query(organiser, &GetMirrors).await.unwrap_or_default().into_keys() {
                 if !belongs_to(&self.cluster.map(), event, organiser)
-                    && (!last.contains(&(*id, event)) || self.drop_event(organiser, event).await.is_err())
+                    && (!last.contains(&(actor, event)) || self.drop_event(organiser, event).await.is_err())
                 {
-                    missing.insert((*id, event));
+                    missing.insert((actor, event));
                 }
             }
         }
@@ -174,22 +172,22 @@ impl Customers {
         is_quick: bool,
     ) -> Result<(), FailureReason> {
         let event = replica.id();
-        let slot = self.progress.slots().entry(event).or_default().clone();
+        let slot = lock(&self.progress.0).entry(event).or_default().clone();
         let (last, version) = (slot.last.filter(|it| it.mirror == mirror), version(replica));
-        if version.is_some() && last.is_some_and(|it| it.is_whole && it.version == version) {
+        if version.is_some() && last.is_some_and(|it| it.is_complete && it.version == version) {
             return Ok(());
         }
-        let head = read_head(replica).await?;
-        let Head { envelopes, erased, .. } = head;
-        let is_current = last.is_some_and(|it| it.is_whole && it.head == head)
-            || head.archived.or((envelopes == 0).then(Mirror::default)) == Some(mirror);
-        let first = last
+        let counters = read_counters(replica).await?;
+        let VaultCounters { envelopes, erased, .. } = counters;
+        let is_current = last.is_some_and(|it| it.is_complete && it.counters == counters)
+            || counters.archived.or((envelopes == 0).then(Mirror::default)) == Some(mirror);
+        let first_envelope = last
             .filter(|_| is_quick && envelopes > LARGE_VAULT && erased == mirror.erased)
-            .map_or(0, |it| it.head.envelopes);
-        let mut fed = Fed { is_whole: is_current || first == 0, version, head, mirror };
-        if !is_current && (first == 0 || first != envelopes) {
-            let _turn = slot.turn.lock().await;
-            let first_block = first >> BLOCK_BITS;
+            .map_or(0, |it| it.counters.envelopes);
+        let mut fed = LastFeed { is_complete: is_current || first_envelope == 0, version, counters, mirror };
+        if !is_current && (first_envelope == 0 || first_envelope != envelopes) {
+            let _comparing = slot.comparing.lock().await;
+            let first_block = first_envelope >> BLOCK_BITS;
             let (base, known) = self.query(organiser, &GetChecksums { event, first_block }).await?;
             let known = Arc::new(known);
             let changed = scan(replica, first_block, &known).await?;
@@ -198,7 +196,7 @@ impl Customers {
             self.send_all(organiser, commands).await?;
             fed.mirror = updated;
         }
-        self.progress.slots().entry(event).or_default().last = Some(fed);
+        lock(&self.progress.0).entry(event).or_default().last = Some(fed);
         Ok(())
     }
 
@@ -207,7 +205,7 @@ impl Customers {
         for scanned in changed {
             let master = self.router.master_file().open()?;
             blocks.push(scanned.with_keys(|partner, envelope| {
-                match master.decrypt_person(event.0, envelope) {
+                match master.decrypt_person(event, envelope) {
                     Ok(person) => Ok(key_of(&master, organiser, partner, &person)),
                     // A damaged envelope must not hold up the others.
                     Err(Rejection::NotSealed) => Ok(None),
@@ -227,8 +225,8 @@ impl Customers {
     }
 }
 
-pub(super) async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReason> {
-    let live = |sale: &Sale, _| Head {
+pub(super) async fn read_counters(replica: &SaleHandle) -> Result<VaultCounters, FailureReason> {
+    let live = |sale: &Sale, _| VaultCounters {
         envelopes: sale.vault().total_stored(),
         live: sale.vault().live_count(),
         erased: sale.erased_envelopes(),
@@ -236,20 +234,21 @@ pub(super) async fn read_head(replica: &SaleHandle) -> Result<Head, FailureReaso
         archived: None,
     };
     let archived = |summary: &ArchiveSummary| {
-        Some(Head { erased: summary.vault.mirror.erased, archived: Some(summary.vault.mirror), ..Head::default() })
+        let mirror = summary.vault.mirror;
+        Some(VaultCounters { erased: mirror.erased, archived: Some(mirror), ..Default::default() })
     };
     replica.read_or_cached(live, archived).await.map_err(read_failed)
 }
 
-/// Returns the changed blocks from `first` on. It reads upwards, so it cannot miss a contact that moves meanwhile.
+/// Returns the changed blocks from `first_block` on. Reading upwards cannot miss a contact that moves meanwhile.
 async fn scan(
     replica: &SaleHandle,
-    first: u32,
+    first_block: u32,
     known: &Arc<BTreeMap<u32, u64>>,
 ) -> Result<Vec<Scanned>, FailureReason> {
     // Each read of an archived event would load it again.
     let step = replica.read_or_cached(|_, _| BLOCKS_PER_READ, |_: &ArchiveSummary| Some(u32::MAX));
-    let (step, mut from, mut changed) = (step.await.map_err(read_failed)?, first, Vec::new());
+    let (step, mut from, mut changed) = (step.await.map_err(read_failed)?, first_block, Vec::new());
     while from < u32::MAX {
         let (known, to) = (Arc::clone(known), from.saturating_add(step));
         let read = replica.peek(move |sale: &Sale| {

@@ -1,4 +1,4 @@
-//! Finds the customers who hold tickets for some events. The organiser has their keys, and each event decides.
+//! Finds the customers who hold tickets for some events. The organiser lists them, and each event filters its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl Customers {
         run_all(calls).await.into_iter().try_for_each(|it| it.map(drop))
     }
 
-    /// Asks the events' leaders for their starts, and whether they are cancelled.
+    /// Asks the events' leaders for their start times, and whether they are cancelled.
     pub async fn event_states(&self, events: BTreeSet<SaleId>) -> Result<Events, Unavailable> {
         let mut calls = Vec::new();
         for event in &events {
@@ -41,7 +41,7 @@ impl Customers {
         }
         let (answers, mut states) = (run_all(calls).await, Events::new());
         for (event, answer) in events.into_iter().zip(answers) {
-            let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event.0))?;
+            let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event))?;
             states.insert(event, holders.state);
         }
         Ok(states)
@@ -64,7 +64,7 @@ impl Customers {
         }
         let (answers, mut all) = (run_all(calls).await, Vec::new());
         for ((event, keys), answer) in by_event.into_iter().zip(answers) {
-            let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event.0))?;
+            let holders = Holders::from_bytes(&answer?).ok_or(Unavailable(event))?;
             let destinations: Option<Arc<[String]>> = holders.destinations.map(Arc::from);
             all.extend(holders.found.into_iter().filter_map(|holder| {
                 Some(FoundHolder { key: *keys.get(&holder.number)?, event, destinations: destinations.clone(), holder })

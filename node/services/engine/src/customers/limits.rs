@@ -11,7 +11,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::customers::{FindCustomers, Lookup, NodeCall};
-use onsale_domain::holds::buyer_limits::Inbox;
+use onsale_domain::holds::buyer_limits::EmailTags;
 use onsale_domain::holds::buyer_limits::elsewhere::{Demand, Purchase, Usage};
 use onsale_domain::promotions::shared_codes::offers::ListOffers;
 use tokio::time::timeout;
@@ -32,6 +32,12 @@ pub enum Excess {
     Discounts(Vec<u8>),
 }
 
+struct EventLimits {
+    has_limits: bool,
+    /// Whether a discount's limit per buyer may span other events.
+    may_share: bool,
+}
+
 impl Customers {
     /// Checks a purchase whose contact, with this `address`, the event has just stored.
     pub async fn find_excess(
@@ -45,7 +51,7 @@ impl Customers {
         let (Some(entry), Ok(master)) = (entry, self.router.master_file().read()) else {
             return Ok(None);
         };
-        let (has_limits, may_share) = self.limits_in(event).await;
+        let EventLimits { has_limits, may_share } = self.limits_in(event).await;
         if !has_limits || address.is_empty() {
             return Ok(None);
         }
@@ -59,38 +65,38 @@ impl Customers {
         let Some(demand) = demand.await? else {
             return Ok(None);
         };
-        let sharers = self.sharers(&entry.organiser, event, &demand).await?;
-        if addresses.len() == 1 && sharers.is_empty() {
+        let sharing_events = self.sharing_events(&entry.organiser, event, &demand).await?;
+        if addresses.len() == 1 && sharing_events.is_empty() {
             return Ok(None);
         }
 
         let usage_in = |event: SaleId| {
-            let inboxes = Vec::from_iter(addresses.iter().map(|it| master.inbox(event.0, it)));
+            let inboxes = Vec::from_iter(addresses.iter().map(|it| master.inbox(event, it)));
             self.ask_event::<Usage>(event, NodeCall::Usage { purchase: purchase.clone(), inboxes }).boxed()
         };
         let mut usage = usage_in(event).await?;
         if let Err(rejection) = demand.check_tickets(&usage) {
             return Ok(Some(Excess::Tickets(rejection)));
         }
-        let reads = Vec::from_iter(sharers.iter().map(|(event, _)| usage_in(*event)));
+        let reads = Vec::from_iter(sharing_events.iter().map(|(event, _)| usage_in(*event)));
         let found = run_all(reads).await;
-        for ((_, rule), other) in sharers.iter().zip(found) {
-            usage.discounts.extend(other?.discounts.into_iter().filter(|it| it.0 == *rule));
+        for ((_, rule), other) in sharing_events.iter().zip(found) {
+            usage.discounts.extend(other?.discounts.into_iter().filter(|(id, _)| id == rule));
         }
         let used = demand.used_up(&usage);
         Ok((!used.is_empty()).then_some(Excess::Discounts(used)))
     }
 
-    /// Returns whether an event limits its buyers, and whether it may share such a limit. Without a replica on this
-    /// node, it may do both.
-    async fn limits_in(&self, event: SaleId) -> (bool, bool) {
+    async fn limits_in(&self, event: SaleId) -> EventLimits {
+        let unknown = EventLimits { has_limits: true, may_share: true };
         let Some(replica) = self.router.replica(event) else {
-            return (true, true);
+            return unknown;
         };
-        let read = replica.read_now(|sale, _| {
-            (sale.limits_inboxes(), sale.has_discounts_per_buyer() && sale.shared_offers().next().is_some())
+        let read = replica.read_now(|sale, _| EventLimits {
+            has_limits: sale.has_person_limits(),
+            may_share: sale.has_discounts_per_buyer() && sale.shared_offers().next().is_some(),
         });
-        read.await.unwrap_or((true, true))
+        read.await.unwrap_or(unknown)
     }
 
     /// Returns the other addresses of the customer who has this one.
@@ -105,7 +111,7 @@ impl Customers {
     }
 
     /// Returns the other events that share one of a purchase's limited discounts, each with that rule's ID.
-    async fn sharers(
+    async fn sharing_events(
         &self,
         organiser: &str,
         event: SaleId,
@@ -115,7 +121,7 @@ impl Customers {
             return Ok(Vec::new());
         }
         let overview = self.query(organiser, &ListOffers { series: None, with_members: true }).await?;
-        let (map, mut sharers) = (self.cluster.map(), Vec::new());
+        let (map, mut sharing_events) = (self.cluster.map(), Vec::new());
         let is_test = map.sales.get(&event.0).is_some_and(|it| it.test_mode);
         for discount in &demand.discounts {
             for offer in overview.offers.iter().filter(|it| Some(it.id) == discount.offer) {
@@ -125,17 +131,17 @@ impl Customers {
                         && (it.is_offered || it.uses > 0)
                         && belongs_to(&map, it.event, organiser)
                 });
-                sharers.extend(members.map(|it| (it.event, discount.id.clone())));
+                sharing_events.extend(members.map(|it| (it.event, discount.id.clone())));
             }
         }
-        Ok(sharers)
+        Ok(sharing_events)
     }
 
     pub(super) async fn read_usage(
         &self,
         event: SaleId,
         purchase: Purchase,
-        inboxes: Vec<Inbox>,
+        inboxes: Vec<EmailTags>,
     ) -> Result<Bytes, FailureReason> {
         let replica = leading_replica(&self.router, event).await?;
         let tags = Vec::from_iter(inboxes.iter().flat_map(|it| [it.mailbox, it.mail]));

@@ -1,6 +1,7 @@
 //! Confirms, reads and withdraws consents to marketing, and makes the tokens of their links.
 //!
-//! A ticked box, or *opt-in*, is only a part of its order's contact. The organiser learns of it when it is confirmed.
+//! An *opt-in* is a box ticked at checkout, and is stored with the order's contact. It becomes a consent, which the
+//! organiser stores, when the buyer follows the confirmation link.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -123,7 +124,7 @@ impl Customers {
     }
 
     pub fn decrypt_consents(&self, organiser: &str, sealed: Vec<SealedConsent>) -> Result<Vec<Record>, Unavailable> {
-        let (actor, mut records) = (SaleId::of_organiser(organiser, 0).0, Vec::new());
+        let (actor, mut records) = (SaleId::of_organiser(organiser), Vec::new());
         for SealedConsent { key, consent, envelope } in sealed {
             let master = self.router.master_file().open();
             let person = master.and_then(|it| it.decrypt_person(actor, &envelope));
@@ -164,21 +165,21 @@ impl Customers {
 
     pub async fn confirm(&self, master: &MasterKeys, opt_in: &OptIn) -> Result<(), Unavailable> {
         let (organiser, key, source) = (&opt_in.organiser, opt_in.key, opt_in.source);
-        let (actor, event) = (SaleId::of_organiser(organiser, 0), source.event);
+        let (actor, event) = (SaleId::of_organiser(organiser), source.event);
         let (_, known) = self.find(organiser, Lookup::Keys { keys: vec![key] }, 0).await?;
         if known.is_empty() {
             let call = NodeCall::Feed { organiser: organiser.clone(), events: vec![event], is_quick: true };
             self.call_with_retries(event, call).await?;
         }
-        let sealed = master.encrypt_person(actor.0, source.partner, &opt_in.person);
-        let mut envelope = sealed.map_err(|_| Unavailable(actor.0))?;
+        let sealed = master.encrypt_person(actor, source.partner, &opt_in.person);
+        let mut envelope = sealed.map_err(|_| Unavailable(actor))?;
         // It is found by its key alone.
         envelope.tags = Tags::default();
         let (source, envelope) = (Box::new(source), Arc::new(envelope));
         self.submit(actor, Service::ConfirmConsent { key, source, envelope }).await.map(drop)
     }
 
-    /// Ends the campaigns to addresses that were refused for good. If this fails, their next refusal records it.
+    /// Ends the campaigns to addresses that have hard-bounced. If this fails, their next bounce records it.
     pub async fn suppress(&self, organiser: &str, keys: Vec<Key>) {
         if !keys.is_empty()
             && Feature::SuppressedAddresses.is_active_at(self.router.log_level())
@@ -196,11 +197,11 @@ impl Customers {
     /// Runs a repeatable command on behalf of the current request.
     pub fn run<'a>(&'a self, organiser: &'a str, command: Service) -> BoxFuture<'a, Result<(), Unavailable>> {
         Box::pin(async move {
-            let actor = SaleId::of_organiser(organiser, 0);
-            let answer = self.organisers.submit(actor, IdempotencyKey(0), command);
+            let actor = SaleId::of_organiser(organiser);
+            let answer = self.organisers.submit(actor, IdempotencyKey::NONE, command);
             match onsale_cluster::author::with_organiser(organiser, answer).await {
                 Answer::Done { .. } => Ok(()),
-                _ => Err(Unavailable(actor.0)),
+                _ => Err(Unavailable(actor)),
             }
         })
     }

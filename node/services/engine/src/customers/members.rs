@@ -1,5 +1,5 @@
-//! Finds membership cards by customer or by code, and what they are worth in an event. Cards are read at their plan's
-//! leader, so a refund or an ending takes effect at once.
+//! Finds membership cards by customer or by code, and the benefit that they give in an event. A membership *plan* is a
+//! sale whose tickets are cards. They are read at its leader, so a refund or a cancellation takes effect at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,7 +39,7 @@ impl Customers {
     }
 
     pub async fn cards(&self, selections: Vec<(SaleId, CardSelection)>) -> Result<Cards, Unavailable> {
-        let plans = Vec::from_iter(selections.iter().map(|it| it.0));
+        let plans = Vec::from_iter(selections.iter().map(|(plan, _)| *plan));
         let reads =
             Vec::from_iter(selections.into_iter().map(|(plan, selection)| {
                 self.ask_event::<Option<PlanCards>>(plan, NodeCall::Cards { selection }).boxed()
@@ -53,7 +53,7 @@ impl Customers {
 
     /// Reads a fact about an event at its leader, which may be another node.
     pub async fn ask_event<T: Stored>(&self, event: SaleId, call: NodeCall) -> Result<T, Unavailable> {
-        T::from_bytes(&self.call_with_retries(event, call).await?).ok_or(Unavailable(event.0))
+        T::from_bytes(&self.call_with_retries(event, call).await?).ok_or(Unavailable(event))
     }
 
     /// Returns the plans that know a barcode or a card number.
@@ -74,7 +74,7 @@ impl Customers {
         self.cards(selections).await
     }
 
-    /// Returns the cards that a verified address reaches. That of a merged duplicate reaches only its own.
+    /// Returns the cards of the customer with a verified address. A merged duplicate's address gets only its own cards.
     pub async fn cards_with_key(&self, organiser: &str, key: Key) -> Result<Cards, Unavailable> {
         let plans = self.plans(organiser).await?;
         if plans.is_empty() {
@@ -98,7 +98,7 @@ impl Customers {
     pub async fn cards_of(&self, organiser: &str, plans: &[SaleId], customer: &Customer) -> Result<Cards, Unavailable> {
         let selections = Vec::from_iter(plans.iter().filter_map(|plan| {
             let contacts = customer.addresses.iter().flat_map(|it| &it.contacts);
-            let numbers = Vec::from_iter(contacts.filter(|it| it.0 == *plan).map(|it| it.1));
+            let numbers = Vec::from_iter(contacts.filter(|(event, _)| event == plan).map(|(_, number)| *number));
             (!numbers.is_empty()).then_some((*plan, CardSelection::Contacts { numbers }))
         }));
         let mut all = self.cards(selections).await?;
@@ -114,7 +114,7 @@ impl Customers {
 
     pub fn key_of_card(&self, organiser: &str, plan: SaleId, card: &Card) -> Option<Key> {
         let master = self.router.master_file().read().ok()?;
-        let person = master.decrypt_person(plan.0, card.contact.as_ref()?).ok()?;
+        let person = master.decrypt_person(plan, card.contact.as_ref()?).ok()?;
         key_of(&master, organiser, PartnerId(0), &person)
     }
 
@@ -165,7 +165,7 @@ impl Customers {
             }));
             usable.sort_by_cached_key(|(member, _)| {
                 let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
-                (offer.types_open_at_ms(), offer.range().map_or(i64::MAX, |it| it.0))
+                (offer.types_open_at_ms(), offer.range().map_or(i64::MAX, |(lowest, _)| lowest))
             });
             usable.into_iter().next().to_bytes()
         };
@@ -207,11 +207,11 @@ fn select(
     let (cards, refusal) = match selection {
         CardSelection::Contacts { numbers } => (sale.cards_of(&set_of(numbers), now_ms), None),
         CardSelection::Words { text } => {
-            let words = Words::new(master?, event.0, &text);
+            let words = Words::new(master?, event, &text);
             let owners = words.matches(sale).filter_map(|number| sale.owner_of(number));
             (sale.cards_of(&owners.take(CARDS_MAX).collect(), now_ms), None)
         }
-        CardSelection::Code { text } => match ticket_with_code(sale, event.0, &text, now_ms) {
+        CardSelection::Code { text } => match ticket_with_code(sale, event, &text, now_ms) {
             Some(Ok(ticket)) => (Vec::from_iter(sale.member_card(&ticket, now_ms)), None),
             other => (Vec::new(), other.and_then(Result::err)),
         },
@@ -226,8 +226,8 @@ fn select(
     })
 }
 
-/// Returns `None` if the text is not of this plan.
-fn ticket_with_code(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Result<Ticket, Reason>> {
+/// Returns `None` if the text is not a barcode or card number of this plan.
+fn ticket_with_code(sale: &Sale, event_id: SaleId, text: &str, now_ms: u64) -> Option<Result<Ticket, Reason>> {
     let signed = sale.ticket_secret().and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
     let claim = signed
         .map(Claim::Code)

@@ -32,7 +32,7 @@ pub(super) async fn read(
     let replica = leading_replica(router, event).await?;
     let search = match &selection {
         Selection::Words { text } => {
-            router.master_file().read().ok().map(|master| Arc::new(Words::new(master, event.0, text)))
+            router.master_file().read().ok().map(|master| Arc::new(Words::new(master, event, text)))
         }
         _ => None,
     };
@@ -41,9 +41,7 @@ pub(super) async fn read(
         let numbers = match selection {
             Selection::Numbers { numbers } => numbers,
             Selection::Order { order } => Vec::from_iter(sale.buyer_contact(order)),
-            Selection::Words { .. } => {
-                return words.map_or_else(Vec::new, |it| it.find(sale, viewer));
-            }
+            Selection::Words { .. } => return words.map_or_else(Vec::new, |it| it.find(sale, viewer)),
         };
         Vec::from_iter(numbers.into_iter().flat_map(|number| sale.customer_history(number, viewer)))
     };
@@ -61,7 +59,7 @@ pub(super) struct Words {
 }
 
 impl Words {
-    pub(super) fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> Words {
+    pub(super) fn new(master: Arc<MasterKeys>, event_id: SaleId, text: &str) -> Words {
         let mut whole = master.name_tags(event_id, text);
         whole.extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
         let words = text.split(|letter: char| letter.is_whitespace() || "@.,".contains(letter)).map(|word| {

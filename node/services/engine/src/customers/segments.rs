@@ -1,8 +1,9 @@
-//! Evaluates the rules of tags. Each event's leader finds the matching buyers, and caches them until the event changes.
+//! Finds the customers that a tag's rules select, such as the buyers of one ticket type. Each event's leader finds its
+//! own, and caches them until the event changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,7 +17,7 @@ use onsale_units::lock;
 use onsale_units::text::fold;
 use tokio::time::Instant;
 
-use super::feed::{Head, read_head};
+use super::feed::{VaultCounters, read_counters};
 use super::{Customers, Unavailable, events_by_organiser, leading_replica, run_all};
 use crate::routing::read_failed;
 use crate::seat_names::SeatNames;
@@ -29,18 +30,12 @@ const CACHED_FOR: Duration = Duration::from_secs(600);
 const CACHED_MAX: usize = 2_000;
 
 type Filters = Vec<Vec<TicketFilter>>;
-type Results = BTreeMap<(SaleId, Filters), (Head, Instant, Bytes)>;
+type Results = BTreeMap<(SaleId, Filters), (VaultCounters, Instant, Bytes)>;
 /// For each section and ticket type's ID, the type's names and its buyers' contacts.
 type Sold = BTreeMap<(u16, String), (Vec<String>, Vec<u32>)>;
 
 #[derive(Default)]
 pub(super) struct Cache(Mutex<Results>);
-
-impl Cache {
-    fn lock(&self) -> MutexGuard<'_, Results> {
-        lock(&self.0)
-    }
-}
 
 impl Customers {
     /// Returns a segment for each tag, and whether all events were read. `only` limits the events.
@@ -51,7 +46,7 @@ impl Customers {
         only: Option<&BTreeSet<SaleId>>,
         may_be_stale: bool,
     ) -> (Vec<Segment>, Result<(), Unavailable>) {
-        let (map, mut asked, mut calls) = (self.cluster.map(), Vec::new(), Vec::new());
+        let (map, mut called, mut calls) = (self.cluster.map(), Vec::new(), Vec::new());
         for event in events_by_organiser(&map).remove(organiser).unwrap_or_default() {
             let applies = |rule: &&Rule| rule.covers(event, map.series_of(event.0));
             let (indexes, filters): (Vec<usize>, Filters) = tags
@@ -62,16 +57,16 @@ impl Customers {
                 .unzip();
             if !filters.is_empty() && only.is_none_or(|it| it.contains(&event)) {
                 let call = NodeCall::Buyers { filters, may_be_stale };
-                asked.push((event, indexes));
+                called.push((event, indexes));
                 calls.push(self.call_with_retries(event, call));
             }
         }
         let answers = run_all(calls).await;
         let mut segments = Vec::from_iter(tags.keys().map(|&tag| Segment { tag, ..Segment::default() }));
         let mut outcome = Ok(());
-        for ((event, indexes), answer) in asked.into_iter().zip(answers) {
+        for ((event, indexes), answer) in called.into_iter().zip(answers) {
             let Some(all) = answer.ok().and_then(|it| Vec::<Buyers>::from_bytes(&it)) else {
-                outcome = Err(Unavailable(event.0));
+                outcome = Err(Unavailable(event));
                 continue;
             };
             for (index, buyers) in indexes.into_iter().zip(all) {
@@ -88,22 +83,24 @@ impl Customers {
         may_be_stale: bool,
     ) -> Result<Bytes, FailureReason> {
         let replica = leading_replica(&self.router, event).await?;
-        let (head, key) = (read_head(&replica).await?, (event, filters));
-        let cached = self.buyers.lock().get(&key).cloned();
+        let counters = read_counters(&replica).await?;
+        let key = (event, filters);
+        let (_, filters) = &key;
+        let cached = lock(&self.buyers.0).get(&key).cloned();
         if let Some((seen, at, bytes)) = cached
-            && ((seen == head && at.elapsed() < CACHED_FOR) || (may_be_stale && at.elapsed() < STALE_FOR))
+            && ((seen == counters && at.elapsed() < CACHED_FOR) || (may_be_stale && at.elapsed() < STALE_FOR))
         {
             return Ok(bytes);
         }
         let mut products = Vec::new();
-        if key.1.iter().flatten().any(|it| !it.product.is_empty()) {
+        if filters.iter().flatten().any(|it| !it.product.is_empty()) {
             let layout = self.organisers.layout(event).await?;
             let parsed = tokio::task::spawn_blocking(move || SeatNames::default().map(&layout).ok()).await;
             let map = parsed.ok().flatten().ok_or(FailureReason::BadRequest)?;
             products.extend(map.sections.iter().map(|it| fold(onsale_plan::slots::product_name(it))));
         }
         // Each read of an archived event would load it again.
-        let step = head.archived.map_or(ORDERS_PER_READ, |_| u32::MAX);
+        let step = counters.archived.map_or(ORDERS_PER_READ, |_| u32::MAX);
         let (mut sold, mut from, mut count) = (Sold::new(), 0u32, 1u32);
         while from < count {
             let to = from.saturating_add(step);
@@ -111,13 +108,13 @@ impl Customers {
             (sold, count) = read.await.map_err(read_failed)?;
             from = to;
         }
-        let buyers = Vec::from_iter(key.1.iter().map(|it| matching(&sold, &products, it)));
-        let (bytes, mut cache) = (Bytes::from(buyers.to_bytes()), self.buyers.lock());
+        let buyers = Vec::from_iter(filters.iter().map(|it| matching(&sold, &products, it)));
+        let (bytes, mut cache) = (Bytes::from(buyers.to_bytes()), lock(&self.buyers.0));
         cache.retain(|_, (_, at, _)| at.elapsed() < CACHED_FOR);
         if cache.len() >= CACHED_MAX {
             cache.pop_first();
         }
-        cache.insert(key, (head, Instant::now(), bytes.clone()));
+        cache.insert(key, (counters, Instant::now(), bytes.clone()));
         Ok(bytes)
     }
 }

@@ -69,11 +69,11 @@ impl Canary {
 }
 
 /// Compares two proportions, each given as (bad calls, all calls), with a pooled z-test.
-fn is_worse(on: (u64, u64), off: (u64, u64), tolerance: u32) -> bool {
-    let share = |(part, whole): (u64, u64)| part as f64 / whole as f64;
-    let pooled = share((on.0 + off.0, on.1 + off.1));
-    let variance = pooled * (1.0 - pooled) * (share((1, on.1)) + share((1, off.1)));
-    let difference = share(on) - share(off);
+fn is_worse((bad_on, calls_on): (u64, u64), (bad_off, calls_off): (u64, u64), tolerance: u32) -> bool {
+    let share = |part: u64, whole: u64| part as f64 / whole as f64;
+    let pooled = share(bad_on + bad_off, calls_on + calls_off);
+    let variance = pooled * (1.0 - pooled) * (share(1, calls_on) + share(1, calls_off));
+    let difference = share(bad_on, calls_on) - share(bad_off, calls_off);
     difference > f64::from(tolerance) / 100.0 && difference > SIGMAS * variance.sqrt()
 }
 

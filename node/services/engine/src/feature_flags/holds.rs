@@ -78,9 +78,9 @@ struct Observer {
 impl AnswerReceiver for Observer {
     fn answer(&self, packed: Bytes, count: u32) {
         let is_slow = self.started.elapsed() > SLOW;
-        let outcomes = iter_packed(&packed).filter_map(|head| {
-            let states = self.holds.get(&head.call_id)?;
-            Some((states, head.ending != CallOutcome::Done))
+        let outcomes = iter_packed(&packed).filter_map(|answer| {
+            let states = self.holds.get(&answer.call_id)?;
+            Some((states, answer.ending != CallOutcome::Done))
         });
         let outcomes: Vec<(&FlagStates, bool)> = outcomes.collect();
         for (index, flag) in self.flags.iter().enumerate() {

@@ -69,11 +69,7 @@ impl Curve {
 
     fn halve(&mut self) {
         for points in [&mut self.sold, &mut self.taken] {
-            let mut even = false;
-            points.retain(|_| {
-                even = !even;
-                even
-            });
+            *points = points.iter().copied().step_by(2).collect();
         }
         self.step_ms *= 2;
     }
@@ -82,12 +78,10 @@ impl Curve {
         self.taken.is_empty()
     }
 
-    /// Returns the seats sold at each point.
     pub fn sold(&self) -> &[f64] {
         &self.sold
     }
 
-    /// Returns the seats sold or held at each point.
     pub fn taken(&self) -> &[f64] {
         &self.taken
     }

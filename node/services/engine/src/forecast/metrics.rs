@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use onsale_actors::size::Size;
-use prometheus::{Counter, Gauge, GaugeVec, IntCounter, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{
+    Counter, Gauge, IntCounter, IntGauge, Registry, register_counter_with_registry, register_gauge_vec_with_registry,
+    register_int_counter_with_registry, register_int_gauge_vec_with_registry,
+};
 
 use super::store::{LOOK_AHEADS, State};
 use super::{Model, PredictionInterval};
@@ -87,21 +90,14 @@ impl Totals {
 
 impl ForecastMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<ForecastMetrics> {
-        let counts = |name: &str, help: &str, label: &str| {
-            let counts = IntGaugeVec::new(Opts::new(name, help), &[label])?;
-            registry.register(Box::new(counts.clone()))?;
-            prometheus::Result::Ok(counts)
-        };
-        let gauges = |name: &str, help: &str, labels: &[&str]| {
-            let gauges = GaugeVec::new(Opts::new(name, help), labels)?;
-            registry.register(Box::new(gauges.clone()))?;
-            prometheus::Result::Ok(gauges)
-        };
+        let counts =
+            |name: &str, help: &str, label: &str| register_int_gauge_vec_with_registry!(name, help, &[label], registry);
+        let gauges =
+            |name: &str, help: &str, labels: &[&str]| register_gauge_vec_with_registry!(name, help, labels, registry);
         let sales = counts("onsale_forecast_sales", "Open sales this node leads, by forecast model.", "model")?;
         let beyond_horizon = counts(
             "onsale_forecast_out_of_sight_sales",
-            "Open sales this node leads whose sell-out time is unknown or beyond the \
-             forecast horizon.",
+            "Open sales this node leads whose sell-out time is unknown or beyond the forecast horizon.",
             "size",
         )?;
         let sold = gauges(
@@ -120,10 +116,12 @@ impl ForecastMetrics {
             "Time until all forecast sales this node leads have sold out, in seconds. NaN without a forecast.",
             &["size", "bound"],
         )?;
-        let forecasts = IntCounter::new("onsale_forecast_made_total", "Forecasts made.")?;
-        registry.register(Box::new(forecasts.clone()))?;
-        let seconds = Counter::new("onsale_forecast_seconds_total", "Time spent on forecasts, in seconds.")?;
-        registry.register(Box::new(seconds.clone()))?;
+        let forecasts = register_int_counter_with_registry!("onsale_forecast_made_total", "Forecasts made.", registry)?;
+        let seconds = register_counter_with_registry!(
+            "onsale_forecast_seconds_total",
+            "Time spent on forecasts, in seconds.",
+            registry
+        )?;
         let models = [Model::Smoothing.name(), Model::Pace.name(), NO_MODEL];
         Ok(ForecastMetrics {
             sales: models.map(|model| sales.with_label_values(&[model])),
@@ -146,17 +144,9 @@ impl ForecastMetrics {
     }
 
     pub(super) fn update(&self, states: &[State]) {
-        let mut by_model = [0; 3];
-        for state in states.iter().filter(|state| state.is_selling()) {
-            let model = match state.outlook.as_ref().map(|outlook| outlook.model) {
-                Some(Model::Smoothing) => 0,
-                Some(Model::Pace) => 1,
-                None => 2,
-            };
-            by_model[model] += 1;
-        }
-        for (gauge, sales) in self.sales.iter().zip(by_model) {
-            gauge.set(sales);
+        for (gauge, model) in self.sales.iter().zip([Some(Model::Smoothing), Some(Model::Pace), None]) {
+            let uses_model = |state: &&State| state.is_selling() && state.outlook.as_ref().map(|it| it.model) == model;
+            gauge.set(states.iter().filter(uses_model).count() as i64);
         }
         for class in &self.by_size {
             let totals = Totals::new(states, class.size);

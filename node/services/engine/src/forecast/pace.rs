@@ -7,7 +7,6 @@ pub(super) const HORIZON: f64 = 20.0;
 /// The rate is multiplied and divided by this to get the prediction interval.
 const SPREAD: f64 = 2.0;
 
-/// Extrapolates the rate over the last part of the curve.
 #[derive(Clone, Copy, Debug)]
 pub struct RecentRateForecaster {
     /// The rate is measured over the last `1 / part` of the curve, and over at least one step.

@@ -4,7 +4,7 @@
 
 mod proposals;
 
-use onsale_api::forecast::Category;
+use onsale_api::requests::PricedCategory;
 
 use super::{PredictionInterval, SOLD_OUT, State};
 
@@ -19,7 +19,7 @@ const SELL_OUT_WIDTH_MAX: f64 = 3.0;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Suggestion {
-    pub category: Category,
+    pub category: PricedCategory,
     pub proposed: i64,
     /// A rise pays off if sales fall by less than this fraction, and a cut if they grow by more.
     pub break_even: f64,
@@ -36,14 +36,12 @@ impl Reason {
         match self {
             Reason::SellsOutEarly => "the event is forecast to sell out in less than half of the remaining time",
             Reason::WillNotSellOut => {
-                "the event will not sell out before it closes, even on the most optimistic \
-                 forecast"
+                "the event will not sell out before it closes, even on the most optimistic forecast"
             }
         }
     }
 }
 
-/// Why nothing is proposed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NoProposal {
     #[error("the sale has no forecast yet")]
@@ -56,10 +54,7 @@ pub enum NoProposal {
     OnCourse,
     #[error("no category's price can move another step between its floor and its cap")]
     NoStepLeft,
-    #[error(
-        "category {0}: the price must be between the floor and the cap, and the step and \
-         floor must be above 0"
-    )]
+    #[error("category {0}: the price must be between the floor and the cap, and the step and floor must be above 0")]
     Unusable(String),
 }
 
@@ -67,8 +62,8 @@ pub enum NoProposal {
 pub trait Pricer: Send + Sync {
     fn propose(
         &self,
-        prospect: &PricingInputs,
-        categories: &[Category],
+        inputs: &PricingInputs,
+        categories: &[PricedCategory],
     ) -> Result<(Reason, Vec<Suggestion>), NoProposal>;
 }
 
@@ -101,7 +96,7 @@ impl Pricer for OneStepPricer {
     fn propose(
         &self,
         inputs: &PricingInputs,
-        categories: &[Category],
+        categories: &[PricedCategory],
     ) -> Result<(Reason, Vec<Suggestion>), NoProposal> {
         if let Some(unusable) = categories.iter().find(|category| !is_usable(category)) {
             return Err(NoProposal::Unusable(unusable.name.clone()));
@@ -117,6 +112,7 @@ impl Pricer for OneStepPricer {
 }
 
 impl PricingInputs {
+    /// Decides whether prices should rise or fall.
     fn assess(&self) -> Result<Reason, NoProposal> {
         // Raise prices only if even the latest plausible sell-out is early. With 24 hours left, a sell-out in 2 to 5
         // hours qualifies, but one in 2 to 10 hours is too uncertain.
@@ -142,12 +138,12 @@ impl PricingInputs {
     }
 }
 
-fn is_usable(category: &Category) -> bool {
+fn is_usable(category: &PricedCategory) -> bool {
     let bounds = category.floor..=category.cap;
     category.floor > 0 && category.step > 0 && bounds.contains(&category.price)
 }
 
-fn suggest(category: &Category, reason: Reason) -> Suggestion {
+fn suggest(category: &PricedCategory, reason: Reason) -> Suggestion {
     let proposed = match reason {
         Reason::SellsOutEarly => category.price.saturating_add(category.step),
         Reason::WillNotSellOut => category.price.saturating_sub(category.step),
@@ -167,8 +163,8 @@ mod tests {
 
     use super::*;
 
-    fn category(price: i64) -> Category {
-        Category { name: "stalls".into(), price, floor: 4_000, cap: 12_000, step: 500 }
+    fn category(price: i64) -> PricedCategory {
+        PricedCategory { name: "stalls".into(), price, floor: 4_000, cap: 12_000, step: 500 }
     }
 
     fn prospect(sell_out_s: [Option<f64>; 3], sold_by_close: [f64; 3]) -> PricingInputs {
@@ -221,7 +217,7 @@ mod tests {
             cap in any::<i64>(),
             step in any::<i64>(),
         ) {
-            let category = Category { name: "any".into(), price, floor, cap, step };
+            let category = PricedCategory { name: "any".into(), price, floor, cap, step };
             match OneStepPricer.propose(&prospect(times, sold), &[category]) {
                 Ok((_, suggestions)) => for Suggestion { category, proposed, .. } in suggestions {
                     prop_assert!((floor..=cap).contains(&proposed));

@@ -29,9 +29,7 @@ impl Smoothing {
 impl Forecaster for Smoothing {
     fn forecast(&self, curve: &Curve, at_s: &[f64]) -> Option<Outlook> {
         let simple = self.simple.forecast(curve, at_s)?;
-        let smoothed = smooth(curve, at_s);
-        let plausible = smoothed.filter(|smoothed| is_plausible(smoothed, &simple));
-        Some(plausible.unwrap_or(simple))
+        Some(smooth(curve, at_s).filter(|smoothed| is_plausible(smoothed, &simple)).unwrap_or(simple))
     }
 }
 
@@ -79,8 +77,7 @@ impl Projection {
             return None;
         }
         // Percentages make the model independent of the venue's size.
-        let percentages = points.iter().map(|seats| 100.0 * seats / capacity);
-        let shares: Vec<f64> = percentages.collect();
+        let shares = Vec::from_iter(points.iter().map(|seats| 100.0 * seats / capacity));
         let smoothed = Smoothed::fit(&shares, FACTORS)?;
         let steps = (HORIZON * points.len() as f64) as usize;
         // A falling trend never sells out, so leave it to the fallback.

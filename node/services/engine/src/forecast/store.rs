@@ -3,7 +3,7 @@
 //! leader, and is dropped when leadership moves or the sale ends.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 
 use onsale_actors::sale::SaleStats;
 use onsale_actors::size::Size;
@@ -76,26 +76,20 @@ impl Default for ForecastStore {
 }
 
 impl ForecastStore {
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<SaleId, Entry>> {
-        lock(&self.entries)
-    }
-
     fn now_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Drops every sale that is not in `led`.
     pub(crate) fn retain_sales(&self, led: &BTreeSet<SaleId>) {
-        self.entries().retain(|sale, _| led.contains(sale));
+        lock(&self.entries).retain(|sale, _| led.contains(sale));
     }
 
-    /// Adds a sample to the sale's curve.
     pub(crate) fn add_sample(&self, sale: SaleId, stats: &SaleStats) {
         let counts = &stats.counts;
         let taken = counts.held.saturating_add(counts.sold);
         let sample =
             Sample { at_ms: self.now_ms(), sold: counts.sold, taken, capacity: counts.free.saturating_add(taken) };
-        let mut entries = self.entries();
+        let mut entries = lock(&self.entries);
         let entry = entries.entry(sale).or_insert_with(|| Entry {
             size: Size::of(counts),
             phase: stats.phase,
@@ -112,7 +106,7 @@ impl ForecastStore {
 
     /// Keeps only the last sample of a sale that is over, even if nobody has closed it.
     pub(crate) fn drop_curve(&self, sale: SaleId) {
-        if let Some(entry) = self.entries().get_mut(&sale) {
+        if let Some(entry) = lock(&self.entries).get_mut(&sale) {
             (entry.curve, entry.latest) = (Curve::default(), None);
         }
     }
@@ -120,7 +114,7 @@ impl ForecastStore {
     /// Returns up to `limit` sales that need a new forecast, stalest first.
     pub fn due(&self, limit: usize) -> Vec<Due> {
         let now_ms = self.now_ms();
-        let entries = self.entries();
+        let entries = lock(&self.entries);
         let mut due: Vec<_> = entries
             .iter()
             .filter(|(_, entry)| entry.phase == Phase::Open && !entry.curve.is_empty())
@@ -140,7 +134,7 @@ impl ForecastStore {
     pub fn publish(&self, sale: SaleId, outlook: Option<Outlook>, closes_in_s: Option<f64>) {
         // `due` takes the time 0 to mean that there has been no forecast.
         let now_ms = self.now_ms().max(1);
-        if let Some(entry) = self.entries().get_mut(&sale)
+        if let Some(entry) = lock(&self.entries).get_mut(&sale)
             // The sale may have ended meanwhile.
             && !entry.curve.is_empty()
         {
@@ -151,16 +145,16 @@ impl ForecastStore {
 
     pub fn state(&self, sale: SaleId) -> Option<State> {
         let now_ms = self.now_ms();
-        self.entries().get(&sale).map(|entry| entry.state(now_ms))
+        lock(&self.entries).get(&sale).map(|entry| entry.state(now_ms))
     }
 
     pub(super) fn sale_count(&self) -> usize {
-        self.entries().len()
+        lock(&self.entries).len()
     }
 
     pub(super) fn states(&self) -> Vec<State> {
         let now_ms = self.now_ms();
-        self.entries().values().map(|entry| entry.state(now_ms)).collect()
+        lock(&self.entries).values().map(|entry| entry.state(now_ms)).collect()
     }
 }
 
@@ -188,8 +182,7 @@ impl Entry {
 
 /// Returns the times to forecast: those in `LOOK_AHEADS`, then the closing time if it is known.
 pub(crate) fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
-    let ahead = LOOK_AHEADS.iter().map(|(seconds, _)| *seconds);
-    ahead.chain(closes_in_s).collect()
+    LOOK_AHEADS.iter().map(|(seconds, _)| *seconds).chain(closes_in_s).collect()
 }
 
 #[cfg(test)]

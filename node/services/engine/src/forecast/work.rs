@@ -17,7 +17,6 @@ const FORECASTS_PER_TICK: usize = 10;
 /// A round scans all sales, so it waits one tick per this many. Samples do not arrive any faster.
 const SALES_PER_TICK: usize = 250;
 
-/// Looks up when sales close.
 pub struct ClosingTimes {
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,

@@ -21,11 +21,12 @@ pub struct Counts {
 }
 
 impl Counts {
-    pub(crate) fn observe_answers(&self, calls: u32, is_slow: bool) {
+    pub(crate) fn observe_answers(&self, calls: u32) {
         self.answered.fetch_add(calls.into(), Relaxed);
-        if is_slow {
-            self.slow.fetch_add(calls.into(), Relaxed);
-        }
+    }
+
+    pub(crate) fn observe_slow(&self, calls: u32) {
+        self.slow.fetch_add(calls.into(), Relaxed);
     }
 
     pub fn observe_refusals(&self, calls: u32) {

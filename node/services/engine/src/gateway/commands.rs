@@ -9,7 +9,6 @@ use onsale_domain::command::{CommandKind, MetricCategory};
 
 use crate::answers::CallOutcome;
 
-/// Returns the class of a command record.
 fn class_of(record: &[u8]) -> MetricCategory {
     let kind = CommandKind::from_number(record::kind_number(record));
     kind.map_or(MetricCategory::Other, |kind| kind.about().load)
@@ -33,8 +32,7 @@ impl Commands {
         let mut counts = [0; 4];
         let mut commands = Records::new(records).map(class_of);
         let Some(first) = commands.next() else {
-            let classes = Classes::Uniform(MetricCategory::Other);
-            return Commands { counts, classes };
+            return Commands { counts, classes: Classes::Uniform(MetricCategory::Other) };
         };
         let (mut run_len, mut next) = (1, commands.next());
         while next == Some(first) {
@@ -43,8 +41,7 @@ impl Commands {
         }
         counts[first as usize] = run_len;
         let Some(other) = next else {
-            let classes = Classes::Uniform(first);
-            return Commands { counts, classes };
+            return Commands { counts, classes: Classes::Uniform(first) };
         };
         let mut mixed = Vec::with_capacity(calls);
         mixed.resize(run_len as usize, first);
@@ -123,8 +120,7 @@ impl Tally {
     }
 
     pub(crate) fn for_outcome(&self, outcome: Outcome) -> u32 {
-        let counts = self.answers.iter();
-        counts.map(|counts| counts[outcome as usize]).sum()
+        self.answers.iter().map(|counts| counts[outcome as usize]).sum()
     }
 }
 

@@ -15,9 +15,7 @@ pub enum Route {
     Full(Calls),
     /// Another node leads the sale, as far as this node knows.
     Node(NodeId, Calls),
-    /// No leader is currently known.
     NoLeader(Calls),
-    /// There is no such sale.
     UnknownSale(Calls),
 }
 

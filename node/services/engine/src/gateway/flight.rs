@@ -64,16 +64,14 @@ struct Buffer {
 
 impl Buffer {
     fn new(records: Bytes, gateway: &Gateway) -> Buffer {
-        let in_flight = &gateway.inner.bytes_in_flight;
-        in_flight.fetch_add(records.len(), Ordering::Relaxed);
+        gateway.inner.bytes_in_flight.fetch_add(records.len(), Ordering::Relaxed);
         Buffer { records, gateway: gateway.clone() }
     }
 }
 
 impl Drop for Buffer {
     fn drop(&mut self) {
-        let in_flight = &self.gateway.inner.bytes_in_flight;
-        in_flight.fetch_sub(self.records.len(), Ordering::Relaxed);
+        self.gateway.inner.bytes_in_flight.fetch_sub(self.records.len(), Ordering::Relaxed);
     }
 }
 
@@ -96,10 +94,10 @@ impl InFlightBatch {
         parent: Option<Arc<CallSpan>>,
     ) -> Arc<InFlightBatch> {
         let Calls { records, call_ids, deadline, answers, trace: _ } = calls;
-        let span = parent.and_then(|call| call.start_attempt(sale.0, call_ids.len(), 0));
+        let span = parent.and_then(|call| call.start_attempt(sale, call_ids.len(), 0));
         let channel = match gateway.entry {
             EntryPoint::Operator => None,
-            EntryPoint::Unary | EntryPoint::Session => channel(&records),
+            EntryPoint::Unary | EntryPoint::Session => sales_channel(&records),
         };
         Arc::new(InFlightBatch {
             commands: Commands::new(&records, call_ids.len()),
@@ -120,10 +118,6 @@ impl InFlightBatch {
 
     pub fn sale(&self) -> SaleId {
         self.sale
-    }
-
-    pub fn count(&self) -> usize {
-        self.call_ids.len()
     }
 
     /// Returns the number of calls in each class, in the order of `MetricCategory::ALL`.
@@ -187,8 +181,8 @@ impl InFlightBatch {
         let (mut passed, mut passed_count) = (Vec::new(), 0);
         // The IDs of the calls to retry, each with whether it may already have been applied.
         let mut retries: HashMap<u32, bool> = HashMap::new();
-        for head @ PackedAnswer { call_id, bytes, .. } in iter_packed(packed) {
-            match self.verdict(head, time_left) {
+        for answer @ PackedAnswer { call_id, bytes, .. } in iter_packed(packed) {
+            match self.verdict(answer, time_left) {
                 // Calls that share an ID cannot be distinguished, so they are not retried.
                 Verdict::Retry { uncertain } if id_counts.get(&call_id) == Some(&1) => {
                     retries.insert(call_id, uncertain);
@@ -204,8 +198,8 @@ impl InFlightBatch {
         }
         if passed_count > 0 {
             let mut tally = Tally::default();
-            for head in iter_packed(&passed) {
-                tally.add(self.command_class(head.call_id), head.ending);
+            for answer in iter_packed(&passed) {
+                tally.add(self.command_class(answer.call_id), answer.ending);
             }
             self.deliver(passed.into(), passed_count, &tally);
         }
@@ -253,10 +247,7 @@ impl InFlightBatch {
         // There is one task per batch, so `Config::calls_max` bounds their number.
         tokio::spawn(async move {
             tokio::time::sleep(backoff).await;
-            batch.span = call.and_then(|call| {
-                let (event, calls) = (batch.sale.0, batch.count());
-                call.start_attempt(event, calls, batch.attempt)
-            });
+            batch.span = call.and_then(|call| call.start_attempt(batch.sale, batch.call_ids.len(), batch.attempt));
             batch.gateway.clone().dispatch(Arc::new(batch));
         });
     }
@@ -270,27 +261,27 @@ impl InFlightBatch {
     fn count_undecided(&self, packed: &[u8]) {
         let mut run: Option<(MetricCategory, Option<u16>)> = None;
         let mut calls = 0;
-        for head in iter_packed(packed) {
-            let failure = match head.ending {
+        for answer in iter_packed(packed) {
+            let failure = match answer.ending {
                 CallOutcome::Done | CallOutcome::Rejected | CallOutcome::KeyExpired => continue,
                 CallOutcome::Failed(reason) => Some(reason),
                 CallOutcome::Unknown => None,
             };
-            let current = (self.command_class(head.call_id), failure);
+            let current = (self.command_class(answer.call_id), failure);
             if let Some(before) = run.replace(current)
                 && before != current
             {
-                self.record_run(before.0, before.1, calls);
+                self.record_run(before, calls);
                 calls = 0;
             }
             calls += 1;
         }
-        if let Some((command, failure)) = run {
-            self.record_run(command, failure, calls);
+        if let Some(last) = run {
+            self.record_run(last, calls);
         }
     }
 
-    fn record_run(&self, command: MetricCategory, failure: Option<u16>, calls: u32) {
+    fn record_run(&self, (command, failure): (MetricCategory, Option<u16>), calls: u32) {
         let metrics = &self.gateway.inner.metrics;
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
         // Every BUSY that the caller gets counts, including one from a remote leader.
@@ -312,13 +303,15 @@ impl InFlightBatch {
         let inner = &self.gateway.inner;
         let checkouts = tally.for_command(MetricCategory::Checkout);
         if checkouts > 0 && self.attempt == 0 {
-            let is_slow = took > inner.config.slow_checkout;
-            inner.checkouts.observe_answers(checkouts, is_slow);
+            inner.checkouts.observe_answers(checkouts);
+            if took > inner.config.slow_checkout {
+                inner.checkouts.observe_slow(checkouts);
+            }
         }
         if self.gateway.entry == EntryPoint::Session && inner.slow.is_slow(took) {
             let span = self.span.as_ref();
             inner.slow.log(SlowBatch {
-                event: self.sale.0,
+                event: self.sale,
                 calls: count,
                 attempt: self.attempt,
                 took,
@@ -329,8 +322,7 @@ impl InFlightBatch {
     }
 }
 
-/// Returns the sales channel of a batch.
-fn channel(records: &[u8]) -> Option<ChannelId> {
+fn sales_channel(records: &[u8]) -> Option<ChannelId> {
     let (header, _) = record::split(Records::new(records).next()?)?;
     Some(header.channel)
 }
@@ -341,10 +333,11 @@ impl AnswerReceiver for InFlightBatch {
             span.answered();
         }
         // Assume that time is left. Only the slow path needs to check the deadline.
+        let time_left = true;
         let (mut all_pass, mut tally) = (true, Tally::default());
-        for head in iter_packed(&packed) {
-            all_pass &= matches!(self.verdict(head, true), Verdict::Pass);
-            tally.add(self.command_class(head.call_id), head.ending);
+        for answer in iter_packed(&packed) {
+            all_pass &= matches!(self.verdict(answer, time_left), Verdict::Pass);
+            tally.add(self.command_class(answer.call_id), answer.ending);
         }
         if all_pass {
             self.deliver(packed, count, &tally);

@@ -29,7 +29,6 @@ use crate::trace::{ForwardedSpan, Tracer};
 
 const ANSWERS_PER_FRAME: usize = 256;
 
-/// `ForwardService` for the peer listener.
 pub struct Forwarding {
     directory: Arc<dyn Directory>,
     tracer: Tracer,
@@ -108,7 +107,7 @@ impl Forwarded {
         if Records::new(&records).count() != count {
             return Err(mismatch());
         }
-        let span = ForwardedSpan::begin(&self.tracer, &trace, sale_id, count).map(Box::new);
+        let span = ForwardedSpan::begin(&self.tracer, &trace, SaleId(sale_id), count).map(Box::new);
         let refuse = |call_ids: &CallIds, reason, retry_after_ms| {
             let (packed, count) = pack_failures(call_ids, reason, retry_after_ms);
             Ok(Some(ForwardAnswers { batch_id, packed, count }))
@@ -128,9 +127,10 @@ impl Forwarded {
         let (calls, reason, retry_after_ms) = match route {
             Route::Taken => return Ok(None),
             Route::Full(calls) => (calls, FailureReason::Busy, self.busy_retry_ms),
-            Route::NoLeader(calls) | Route::Node(_, calls) => (calls, FailureReason::NoLeader, 0),
-            // The peer knows of the sale; this node does not yet.
-            Route::UnknownSale(calls) => (calls, FailureReason::NoLeader, 0),
+            // A sale that is unknown here is one that the peer has learnt of first.
+            Route::NoLeader(calls) | Route::Node(_, calls) | Route::UnknownSale(calls) => {
+                (calls, FailureReason::NoLeader, 0)
+            }
         };
         self.outstanding.fetch_sub(count, Ordering::Relaxed);
         refuse(&calls.call_ids, reason, retry_after_ms)

@@ -68,8 +68,7 @@ impl BatchHistogram {
         let bucket = BOUNDS.partition_point(|bound| *bound < seconds);
         series.calls[bucket].fetch_add(calls.into(), Ordering::Relaxed);
         let ns = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
-        let sum = ns.saturating_mul(calls.into());
-        series.sum_ns.fetch_add(sum, Ordering::Relaxed);
+        series.sum_ns.fetch_add(ns.saturating_mul(calls.into()), Ordering::Relaxed);
     }
 }
 

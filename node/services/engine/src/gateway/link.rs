@@ -41,6 +41,8 @@ const FRAME_BYTES: usize = 64 << 10;
 /// Peers may send larger messages than partners. A single batch is at most the size of a partner's message.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
 
+type Batch = (SaleId, Calls);
+
 /// The links to all peers. Each opens on first use and is kept, since an idle one costs only a parked task. Every new
 /// stream looks the peer up again, because a node with a new data directory has a new name and may have moved.
 pub struct Links {
@@ -89,7 +91,7 @@ impl Links {
 }
 
 struct Link {
-    queue: mpsc::Sender<(SaleId, Calls)>,
+    queue: mpsc::Sender<Batch>,
     /// The number of calls that are queued or sent, but not yet answered. It is limited to `calls_max`.
     outstanding: Arc<AtomicUsize>,
     calls_max: usize,
@@ -113,7 +115,7 @@ impl Link {
 async fn run(
     directory: Arc<dyn Directory>,
     node: NodeId,
-    mut queued: mpsc::Receiver<(SaleId, Calls)>,
+    mut queued: mpsc::Receiver<Batch>,
     outstanding: Arc<AtomicUsize>,
 ) {
     let mut unsent = VecDeque::new();
@@ -154,8 +156,8 @@ async fn run(
 /// Waits for a stream to open. Meanwhile, fails calls at their deadlines, because connecting may hang for longer.
 async fn await_open<T>(
     opening: impl Future<Output = T>,
-    unsent: &mut VecDeque<(SaleId, Calls)>,
-    queued: &mut mpsc::Receiver<(SaleId, Calls)>,
+    unsent: &mut VecDeque<Batch>,
+    queued: &mut mpsc::Receiver<Batch>,
     outstanding: &AtomicUsize,
 ) -> T {
     let mut sweep = sweep();
@@ -175,18 +177,14 @@ fn sweep() -> tokio::time::Interval {
     sweep
 }
 
-fn take_all(unsent: &mut VecDeque<(SaleId, Calls)>, queued: &mut mpsc::Receiver<(SaleId, Calls)>) {
+fn take_all(unsent: &mut VecDeque<Batch>, queued: &mut mpsc::Receiver<Batch>) {
     while let Ok(batch) = queued.try_recv() {
         unsent.push_back(batch);
     }
 }
 
 /// Answers the calls that were not sent by their deadline.
-fn fail_overdue(
-    unsent: &mut VecDeque<(SaleId, Calls)>,
-    queued: &mut mpsc::Receiver<(SaleId, Calls)>,
-    outstanding: &AtomicUsize,
-) {
+fn fail_overdue(unsent: &mut VecDeque<Batch>, queued: &mut mpsc::Receiver<Batch>, outstanding: &AtomicUsize) {
     take_all(unsent, queued);
     let now = Instant::now();
     unsent.retain(|(_, calls)| {
@@ -224,8 +222,8 @@ struct Stream<'a> {
 impl Stream<'_> {
     async fn run(
         &mut self,
-        mut unsent: VecDeque<(SaleId, Calls)>,
-        queued: &mut mpsc::Receiver<(SaleId, Calls)>,
+        mut unsent: VecDeque<Batch>,
+        queued: &mut mpsc::Receiver<Batch>,
         mut responses: Streaming<ForwardResponse>,
     ) {
         let mut sweep = sweep();
@@ -264,11 +262,7 @@ impl Stream<'_> {
     }
 
     /// Builds a frame from the unsent batches. The first batch is taken whatever its size.
-    fn frame(
-        &mut self,
-        unsent: &mut VecDeque<(SaleId, Calls)>,
-        queued: &mut mpsc::Receiver<(SaleId, Calls)>,
-    ) -> ForwardRequest {
+    fn frame(&mut self, unsent: &mut VecDeque<Batch>, queued: &mut mpsc::Receiver<Batch>) -> ForwardRequest {
         let mut batches = Vec::with_capacity((unsent.len() + queued.len()).min(FRAME_BATCHES));
         let mut bytes = 0;
         while batches.len() < FRAME_BATCHES
@@ -283,14 +277,12 @@ impl Stream<'_> {
 
     /// Registers a batch as pending and returns its message. Fails the batch instead if its deadline has passed.
     fn register(&mut self, sale: SaleId, calls: Calls) -> Option<ForwardBatch> {
-        let Calls { records, call_ids, deadline, answers, trace } = calls;
-        let timeout_ms = deadline.duration_since(Instant::now()).as_millis();
+        let timeout_ms = calls.deadline.duration_since(Instant::now()).as_millis();
         if timeout_ms == 0 {
-            self.outstanding.fetch_sub(call_ids.len(), Ordering::Relaxed);
-            let (packed, count) = pack_failures(&call_ids, FailureReason::DeadlinePassed, 0);
-            answers.answer(packed, count);
+            fail_unsent(&calls, FailureReason::DeadlinePassed, self.outstanding);
             return None;
         }
+        let Calls { records, call_ids, deadline, answers, trace } = calls;
         let packed_ids = call_ids.bytes().clone();
         let trace = trace.map_or_else(Bytes::new, |traced| {
             traced.record_stage(Stage::Sent);
@@ -330,16 +322,9 @@ impl Stream<'_> {
 
     fn expire_pending(&mut self) {
         let now = Instant::now();
-        let expired: Vec<u64> = self
-            .pending
-            .iter()
-            .filter(|(_, pending)| pending.expires_at <= now)
-            .map(|(batch_id, _)| *batch_id)
-            .collect();
-        for batch_id in expired {
-            if let Some(pending) = self.pending.remove(&batch_id) {
-                self.answer_unknown(pending);
-            }
+        let expired = Vec::from_iter(self.pending.extract_if(.., |_, pending| pending.expires_at <= now));
+        for (_, pending) in expired {
+            self.answer_unknown(pending);
         }
     }
 
@@ -361,8 +346,8 @@ impl Pending {
     fn remove_answered(&mut self, packed: &[u8]) {
         let mut open: Vec<Option<u32>> = self.call_ids.iter().map(Some).collect();
         let mut at = 0;
-        for head in iter_packed(packed) {
-            let found = (at..open.len()).chain(0..at).find(|index| open[*index] == Some(head.call_id));
+        for answer in iter_packed(packed) {
+            let found = (at..open.len()).chain(0..at).find(|index| open[*index] == Some(answer.call_id));
             if let Some(index) = found {
                 open[index] = None;
                 at = index + 1;

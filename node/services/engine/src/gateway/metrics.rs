@@ -13,7 +13,7 @@ use super::channels::ChannelCalls;
 use super::commands::{Outcome, Tally};
 use super::histogram::BatchHistogram;
 
-/// The entry point through which calls reached the gateway.
+/// How calls reached the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryPoint {
     /// Unary gRPC calls.
@@ -97,8 +97,8 @@ fn series_index(entry: EntryPoint, command: MetricCategory) -> usize {
 }
 
 pub struct GatewayMetrics {
-    local: Destination,
-    remote: Destination,
+    pub(super) local: Destination,
+    pub(super) remote: Destination,
     /// In the order of `BusyCause::ALL`.
     busy_calls: [IntCounter; 4],
     retried_calls: IntCounter,
@@ -112,14 +112,14 @@ pub struct GatewayMetrics {
     channels: ChannelCalls,
 }
 
-struct Destination {
+pub(super) struct Destination {
     batches: IntCounter,
     /// In the order of `MetricCategory::ALL`.
     calls: [IntCounter; 4],
 }
 
 impl Destination {
-    fn count(&self, calls: [u32; 4]) {
+    pub(super) fn count(&self, calls: [u32; 4]) {
         self.batches.inc();
         for (counter, calls) in self.calls.iter().zip(calls) {
             if calls > 0 {
@@ -139,8 +139,7 @@ impl GatewayMetrics {
         )?;
         let calls = register_int_counter_vec_with_registry!(
             "onsale_gateway_calls_total",
-            "Calls passed to the sale's owner, on this node (here) or another (there), by \
-             command.",
+            "Calls passed to the sale's owner, on this node (here) or another (there), by command.",
             &["to", "command"],
             registry
         )?;
@@ -169,8 +168,7 @@ impl GatewayMetrics {
         let answer_seconds = BatchHistogram::new(
             registry,
             "onsale_gateway_answer_seconds",
-            "Time from receiving a batch of calls to answering each call, including \
-             retries, in seconds.",
+            "Time from receiving a batch of calls to answering each call, including retries, in seconds.",
             ["command", "entry"],
             SERIES.map(|(entry, command)| [command.label(), entry.label()]),
         )?;
@@ -241,15 +239,6 @@ impl GatewayMetrics {
         if let Some(counter) = self.undecided_calls[series_index(entry, command)].get(ending) {
             counter.inc_by(calls.into());
         }
-    }
-
-    /// `calls` is in the order of `MetricCategory::ALL`.
-    pub(super) fn observe_local(&self, calls: [u32; 4]) {
-        self.local.count(calls);
-    }
-
-    pub(super) fn observe_remote(&self, calls: [u32; 4]) {
-        self.remote.count(calls);
     }
 
     pub(super) fn observe_busy(&self, cause: BusyCause, calls: usize) {

@@ -4,6 +4,7 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use tokio::time::Instant;
 
@@ -19,7 +20,7 @@ pub struct SlowBatches {
 
 /// A batch, or the part of one that was answered together.
 pub struct SlowBatch {
-    pub event: u64,
+    pub event: SaleId,
     pub calls: u32,
     pub attempt: u32,
     pub took: Duration,
@@ -36,13 +37,11 @@ impl SlowBatches {
     }
 
     pub fn log(&self, batch: SlowBatch) {
-        let mut throttle = lock(&self.throttle);
-        let Some(left_out) = throttle.try_acquire(LINES_PER_SECOND, Instant::now()) else {
+        let Some(left_out) = lock(&self.throttle).try_acquire(LINES_PER_SECOND, Instant::now()) else {
             return;
         };
-        drop(throttle);
         tracing::warn!(
-            event = batch.event,
+            event = batch.event.0,
             calls = batch.calls,
             attempt = batch.attempt,
             took_ms = batch.took.as_millis() as u64,

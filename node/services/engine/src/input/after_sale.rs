@@ -1,8 +1,7 @@
 //! Converts `AfterSaleService` requests to commands. A *deal* is an exchange, a resale or a purchase with a voucher. A
-//! *place* is a ticket's position in its order. `unsealed` validates a request's personal data, and returns a
-//! placeholder for its encrypted form.
+//! *place* is a ticket's position in its order.
 
-use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
 use onsale_core::orders::Deal;
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::{ShortString, TICKETS_MAX};
@@ -25,8 +24,7 @@ impl Violations {
     pub fn ticket_index(&mut self, field: &str, place: u32) -> u16 {
         let index = u16::try_from(place).ok().and_then(|it| it.checked_sub(1));
         if index.is_none() {
-            let message = "must be the ticket's position in its order, counted from 1";
-            self.add(field, message);
+            self.add(field, "must be the ticket's position in its order, counted from 1");
         }
         index.unwrap_or(0)
     }
@@ -35,16 +33,12 @@ impl Violations {
         let to_index = |place: &u32| u16::try_from(*place).ok()?.checked_sub(1);
         let indexes: Option<Vec<u16>> = places.iter().map(to_index).collect();
         if indexes.is_none() || places.len() > TICKETS_MAX {
-            self.add(
-                field,
-                "must list at most 1,000 positions of tickets in their order, counted from \
-                 1",
-            );
+            self.add(field, "must list at most 1,000 positions of tickets in their order, counted from 1");
         }
         indexes.unwrap_or_default()
     }
 
-    fn typed_ticket(&mut self, field: &str, event_id: u64, text: &str) -> TicketNumber {
+    fn typed_ticket(&mut self, field: &str, event_id: SaleId, text: &str) -> TicketNumber {
         TicketId::parse_display_number(event_id, text).unwrap_or_else(|_| {
             self.add(field, "must be a ticket number of this event, such as 1042-3");
             TicketNumber::default()
@@ -62,7 +56,7 @@ impl Violations {
     pub fn deal(
         &mut self,
         request: Option<&DealKind>,
-        event_id: u64,
+        event_id: SaleId,
         hold_field: &str,
         hold_id: &[u8],
     ) -> (Deal, Option<u128>, u128) {
@@ -119,65 +113,74 @@ impl Violations {
 
 /// Implements `ToRecord` for a message that names an event, a key and an order.
 macro_rules! order_request {
-    ($message:ty, |$request:ident, $check:ident, $order:ident| $service:expr) => {
+    ($message:ty, |$request:ident, $violations:ident, $order:ident| $service:expr) => {
         impl ToRecord for $message {
             event_and_key!();
 
-            fn command<'a>(&'a self, _: u128, $check: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
-                let ($request, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));
+            fn command<'a>(&'a self, _: u128, $violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
+                let ($request, $order) = (self, OrderId($violations.uuid("order_id", &self.order_id)));
                 Command::from($service)
             }
         }
     };
 }
 
-order_request!(ReturnTicketsRequest, |request, check, order| {
+order_request!(ReturnTicketsRequest, |request, violations, order| {
     Service::ReturnTickets {
         order,
-        places: check.places("places", &request.places),
+        places: violations.places("places", &request.places),
         refund_least: request.refund_least,
     }
 });
-order_request!(GiveTicketRequest, |request, check, order| {
-    Service::GiveTicket { order, place: check.ticket_index("place", request.place), holder: request.unsealed(check) }
+order_request!(GiveTicketRequest, |request, violations, order| {
+    Service::GiveTicket {
+        order,
+        place: violations.ticket_index("place", request.place),
+        holder: request.blank_envelope(violations),
+    }
 });
-order_request!(pb::RecallGiftRequest, |request, check, order| {
-    Service::EndGift { order, place: check.ticket_index("place", request.place), gift: request.gift_id, by_giver: true }
-});
-order_request!(pb::GiveBackGiftRequest, |request, check, order| {
+order_request!(pb::RecallGiftRequest, |request, violations, order| {
     Service::EndGift {
         order,
-        place: check.ticket_index("place", request.place),
+        place: violations.ticket_index("place", request.place),
+        gift: request.gift_id,
+        by_giver: true,
+    }
+});
+order_request!(pb::GiveBackGiftRequest, |request, violations, order| {
+    Service::EndGift {
+        order,
+        place: violations.ticket_index("place", request.place),
         gift: request.gift_id,
         by_giver: false,
     }
 });
-order_request!(OfferTicketRequest, |request, check, order| {
-    Service::OfferTicket { order, place: check.ticket_index("place", request.place), price: request.price }
+order_request!(OfferTicketRequest, |request, violations, order| {
+    Service::OfferTicket { order, place: violations.ticket_index("place", request.place), price: request.price }
 });
-order_request!(DescribeTicketRequest, |request, check, order| {
+order_request!(DescribeTicketRequest, |request, violations, order| {
     Service::DescribeTicket {
         order,
-        place: check.ticket_index("place", request.place),
-        holder: request.unsealed(check),
-        medium: request.medium.as_ref().map(|text| check.text_line("medium", text)),
+        place: violations.ticket_index("place", request.place),
+        holder: request.blank_envelope(violations),
+        medium: request.medium.as_ref().map(|text| violations.text_line("medium", text)),
         by_staff: false,
     }
 });
-order_request!(JoinGroupRequest, |request, check, order| {
-    Service::JoinGroup { order, name: check.text_line("group", &request.group) }
+order_request!(JoinGroupRequest, |request, violations, order| {
+    Service::JoinGroup { order, name: violations.text_line("group", &request.group) }
 });
-order_request!(DescribeOrderRequest, |request, check, order| {
+order_request!(DescribeOrderRequest, |request, violations, order| {
     Service::DescribeOrder {
         order,
-        contact: request.unsealed(check),
-        referral: onsale_prices::lowercase_non_ascii(&check.text_line("referral", &request.referral)),
+        contact: request.blank_envelope(violations),
+        referral: onsale_prices::lowercase_non_ascii(&violations.text_line("referral", &request.referral)),
     }
 });
 
 impl ToRecord for AskReminderRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
+    fn event_id(&self) -> SaleId {
+        SaleId(self.event_id)
     }
 
     fn key(&self) -> Option<&[u8]> {
@@ -185,7 +188,7 @@ impl ToRecord for AskReminderRequest {
     }
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
-        let contact = self.unsealed(violations).unwrap_or_default();
+        let contact = self.blank_envelope(violations).unwrap_or_default();
         Command::from(Service::AskReminder { contact })
     }
 }
@@ -198,20 +201,19 @@ impl ToRecord for MakeDealRequest {
         }
     }
 
-    fn event_id(&self) -> u64 {
-        self.order.as_ref().map_or(0, |order| order.event_id)
+    fn event_id(&self) -> SaleId {
+        SaleId(self.order.as_ref().map_or(0, |order| order.event_id))
     }
 
     fn key(&self) -> Option<&[u8]> {
-        let order = self.order.as_ref();
-        Some(order.map_or(&[], |order| &order.idempotency_key))
+        Some(self.order.as_ref().map_or(&[], |order| &order.idempotency_key))
     }
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let new_order = self.order.clone().unwrap_or_default();
         let order = OrderId(violations.uuid_or("order.order_id", &new_order.order_id, key));
         let (deal, hold, buyer) =
-            violations.deal(self.deal.as_ref(), new_order.event_id, "order.hold_id", &new_order.hold_id);
+            violations.deal(self.deal.as_ref(), SaleId(new_order.event_id), "order.hold_id", &new_order.hold_id);
         let reference = PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
             violations.add("payment_reference", onsale_units::message!("order.bytes", 255));
             PaymentReference::default()
@@ -232,6 +234,6 @@ impl ToRecord for MakeDealRequest {
             Payer::Provider { provider }
         };
         let ask = MakeDeal { order, hold: HoldId(hold.unwrap_or(order.0)), buyer: BuyerId(buyer), deal, payer };
-        Command::from(Service::MakeDeal { ask })
+        Command::from(Service::MakeDeal { params: ask })
     }
 }

@@ -3,7 +3,7 @@
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::NewAnswer;
 use onsale_core::check_in::normalize_name;
-use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::orders::Deal;
 use onsale_core::stored::Stored as _;
 use onsale_domain::command::{Command, Service};
@@ -69,7 +69,7 @@ fn purchase(command: &Command<'_>) -> Option<(OrderId, Option<HoldId>, u32)> {
         Command::StartPayment { order, hold, .. } => (order, hold),
         Command::Service(service) => match &**service {
             Service::BuySeason { order, hold, .. } | Service::PaySeason { order, hold, .. } => (order, hold),
-            Service::MakeDeal { ask } => match &ask.deal {
+            Service::MakeDeal { params: ask } => match &ask.deal {
                 Deal::Resale { .. } => return Some((ask.order, None, 1)),
                 Deal::Move { seats, .. } => {
                     let tickets = seats.iter().map(|run| u32::from(run.count)).sum();
@@ -120,19 +120,18 @@ impl Violations {
 /// Derives the idempotency key of a call's second command. It differs from the call's key in its random bits only.
 pub fn second_key(key: &[u8]) -> Vec<u8> {
     let mask = 0x1e37_79b9_7f4a_7c15_u128.to_be_bytes();
-    let pairs = key.iter().zip(mask);
-    pairs.map(|(byte, mask)| byte ^ mask).collect()
+    key.iter().zip(mask).map(|(byte, mask)| byte ^ mask).collect()
 }
 
 /// A command whose personal data is already encrypted.
 pub struct EncryptedCommand {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub key: Option<Vec<u8>>,
     pub service: Service,
 }
 
 impl ToRecord for EncryptedCommand {
-    fn event_id(&self) -> u64 {
+    fn event_id(&self) -> SaleId {
         self.event_id
     }
 

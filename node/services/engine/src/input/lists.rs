@@ -20,7 +20,6 @@ pub struct CommandBuffers {
 }
 
 impl CommandBuffers {
-    /// Reads the lines of a hold.
     pub(super) fn read(&mut self, lines: &[onsale_proto::channel::v1::HoldLine], violations: &mut Violations) {
         if lines.is_empty() || lines.len() > LINES_MAX {
             violations.add("lines", format!("must have 1 to {LINES_MAX} items, but has {}", lines.len()));
@@ -148,7 +147,6 @@ pub fn read_buyer(codes: &[String], member: &str, options: &mut PurchaseOptions,
     options.member = read_name("member", member, violations);
 }
 
-/// Reads the stops of a trip.
 pub fn read_trip(trip: Option<&Trip>, violations: &mut Violations) -> Option<(ShortString, ShortString)> {
     let trip = trip?;
     let from = short_string("trip.from_stop", &trip.from_stop, violations);
@@ -163,8 +161,7 @@ fn read_name(field: &str, text: &str, violations: &mut Violations) -> ShortStrin
 
 fn short_string(field: &str, text: &str, violations: &mut Violations) -> ShortString {
     ShortString::new(text).unwrap_or_else(|| {
-        let problem = onsale_units::message!("order.bytes", ShortString::LEN_MAX);
-        violations.add(field, problem);
+        violations.add(field, onsale_units::message!("order.bytes", ShortString::LEN_MAX));
         ShortString::default()
     })
 }

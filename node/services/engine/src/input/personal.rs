@@ -1,10 +1,11 @@
 //! Validates the personal data in partners' requests. A request's own command holds a blank *envelope* (encrypted
-//! record), which every sale rejects, and [`WithEnvelope`] swaps in the real one. Plain text therefore cannot reach the log.
+//! record), which every sale rejects, and [`WithEnvelope`] swaps in the real one, so no plain text reaches the log.
 
 use std::sync::Arc;
 
 use onsale_api::privacy::{OptIn, Person};
 use onsale_core::check_in::normalize_name;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Command;
 use onsale_domain::orders::vault::Envelope;
 use onsale_proto::channel::v1 as pb;
@@ -20,7 +21,7 @@ pub trait HasPersonalData: ToRecord {
     fn person(&self, violations: &mut Violations) -> Option<Person>;
 
     /// Validates the person, and returns a blank envelope as a placeholder.
-    fn unsealed(&self, violations: &mut Violations) -> Option<Arc<Envelope>> {
+    fn blank_envelope(&self, violations: &mut Violations) -> Option<Arc<Envelope>> {
         self.person(violations).map(|_| Arc::default())
     }
 }
@@ -29,7 +30,7 @@ pub trait HasPersonalData: ToRecord {
 pub struct WithEnvelope<M>(pub M, pub Option<Arc<Envelope>>);
 
 impl<M: HasPersonalData> ToRecord for WithEnvelope<M> {
-    fn event_id(&self) -> u64 {
+    fn event_id(&self) -> SaleId {
         self.0.event_id()
     }
 

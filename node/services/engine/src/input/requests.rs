@@ -4,7 +4,7 @@
 use onsale_actors::codec::command::place_hold::SEATS_MAX;
 use onsale_auth::captcha::TOKEN_BYTES_MAX;
 use onsale_core::hold_request::PlaceHold;
-use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::ShortString;
@@ -80,15 +80,15 @@ impl ToRecord for onsale_proto::channel::v1::HoldAddOnsRequest {
     event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
-        let asked = PlaceHoldRequest {
+        let contents = PlaceHoldRequest {
             lines: self.lines.clone(),
             codes: self.codes.clone(),
             member: self.member.clone(),
             total_max: self.total_max,
             ..PlaceHoldRequest::default()
         };
-        lists.read(&asked.lines, violations);
-        lists.read_options(&asked, violations);
+        lists.read(&contents.lines, violations);
+        lists.read_options(&contents, violations);
         Command::Service(Box::new(onsale_domain::command::Service::HoldAddOns {
             order: OrderId(violations.uuid("order_id", &self.order_id)),
             hold: HoldId(violations.uuid_or("hold_id", &self.hold_id, key)),
@@ -114,8 +114,7 @@ impl ToRecord for ReleaseHoldRequest {
     event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
-        let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
-        Command::ReleaseHold { hold }
+        Command::ReleaseHold { hold: HoldId(violations.uuid("hold_id", &self.hold_id)) }
     }
 }
 
@@ -125,9 +124,7 @@ impl ToRecord for ReleaseSeatsRequest {
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
         if self.seats.is_empty() || self.seats.len() > SEATS_MAX {
-            let len = self.seats.len();
-            let message = format!("must have 1 to {SEATS_MAX} seat runs, but has {len}");
-            violations.add("seats", message);
+            violations.add("seats", format!("must have 1 to {SEATS_MAX} seat runs, but has {}", self.seats.len()));
             return Command::ReleaseHold { hold }; // A placeholder, never submitted.
         }
         let runs: Vec<SeatRun> = (self.seats.iter())
@@ -137,8 +134,7 @@ impl ToRecord for ReleaseSeatsRequest {
                 first: run.first,
             })
             .collect();
-        let seats = SeatRuns::from_slice(&runs);
-        Command::ReleaseSeats { hold, seats }
+        Command::ReleaseSeats { hold, seats: SeatRuns::from_slice(&runs) }
     }
 }
 
@@ -175,8 +171,7 @@ impl ToRecord for CancelOrderRequest {
     event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
-        let order = OrderId(violations.uuid("order_id", &self.order_id));
-        Command::CancelOrder { order }
+        Command::CancelOrder { order: OrderId(violations.uuid("order_id", &self.order_id)) }
     }
 }
 
@@ -191,8 +186,8 @@ impl ToRecord for ReissueTicketRequest {
 }
 
 impl ToRecord for JoinRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
+    fn event_id(&self) -> SaleId {
+        SaleId(self.event_id)
     }
 
     fn key(&self) -> Option<&[u8]> {
@@ -204,12 +199,10 @@ impl ToRecord for JoinRequest {
         violations.padded_key("address_hash", &self.address_hash);
         violations.padded_key("device_hash", &self.device_hash);
         if self.proof_of_work.len() > PROOF_MAX {
-            let message = onsale_units::message!("order.bytes", PROOF_MAX);
-            violations.add("proof_of_work", message);
+            violations.add("proof_of_work", onsale_units::message!("order.bytes", PROOF_MAX));
         }
         if self.captcha_token.len() > TOKEN_BYTES_MAX {
-            let message = onsale_units::message!("order.bytes", TOKEN_BYTES_MAX);
-            violations.add("captcha_token", message);
+            violations.add("captcha_token", onsale_units::message!("order.bytes", TOKEN_BYTES_MAX));
         }
         Command::JoinRoom {
             visitor,
@@ -220,8 +213,8 @@ impl ToRecord for JoinRequest {
 }
 
 impl ToRecord for LeaveRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
+    fn event_id(&self) -> SaleId {
+        SaleId(self.event_id)
     }
 
     fn key(&self) -> Option<&[u8]> {
@@ -229,7 +222,6 @@ impl ToRecord for LeaveRequest {
     }
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
-        let visitor = violations.visitor("visitor", &self.visitor);
-        Command::LeaveRoom { visitor }
+        Command::LeaveRoom { visitor: violations.visitor("visitor", &self.visitor) }
     }
 }

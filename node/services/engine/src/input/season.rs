@@ -14,15 +14,13 @@ use super::{CommandBuffers, ToRecord, Violations};
 
 impl Violations {
     /// Returns the events of a season ticket, starting with `first`.
-    pub fn events(&mut self, first: u64, others: &[u64]) -> Vec<SaleId> {
+    pub fn events(&mut self, first: SaleId, others: &[u64]) -> Vec<SaleId> {
         let max = EVENTS_MAX - 1;
         if !(1..=max).contains(&others.len()) {
-            let len = others.len();
-            let message = format!("must have 1 to {max} events, but has {len}");
-            self.add("other_event_ids", message);
+            self.add("other_event_ids", format!("must have 1 to {max} events, but has {}", others.len()));
             return Vec::new();
         }
-        let mut events = vec![SaleId(first)];
+        let mut events = vec![first];
         for other in others {
             if events.contains(&SaleId(*other)) {
                 self.add("other_event_ids", format!("event {other} is listed twice"));
@@ -58,8 +56,8 @@ pub struct SeasonHold {
 }
 
 impl ToRecord for SeasonHold {
-    fn event_id(&self) -> u64 {
-        self.hold.event_id
+    fn event_id(&self) -> SaleId {
+        SaleId(self.hold.event_id)
     }
 
     fn key(&self) -> Option<&[u8]> {
@@ -104,20 +102,19 @@ impl ToRecord for ConfirmSeasonRequest {
         Command::from(Service::BuySeason {
             hold: HoldId(violations.uuid("hold_id", &self.hold_id)),
             order: OrderId(violations.uuid_or("order_id", &self.order_id, key)),
-            events: violations.events(self.event_id, &self.other_event_ids),
+            events: violations.events(SaleId(self.event_id), &self.other_event_ids),
             payment: payment.unwrap_or_default(),
         })
     }
 }
 
 impl ToRecord for StartSeasonPaymentRequest {
-    fn event_id(&self) -> u64 {
-        self.payment.as_ref().map_or(0, |payment| payment.event_id)
+    fn event_id(&self) -> SaleId {
+        SaleId(self.payment.as_ref().map_or(0, |payment| payment.event_id))
     }
 
     fn key(&self) -> Option<&[u8]> {
-        let payment = self.payment.as_ref();
-        Some(payment.map_or(&[], |payment| &payment.idempotency_key))
+        Some(self.payment.as_ref().map_or(&[], |payment| &payment.idempotency_key))
     }
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {

@@ -1,4 +1,4 @@
-//! Turns a sale's drafts into documents, with the seller and the wording of the moment. It does no network I/O.
+//! Turns a sale's drafts into invoices and credit notes, with the current seller and labels. It does no network I/O.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -21,7 +21,7 @@ use crate::performance::Performance;
 use crate::privacy::MasterKeyFile;
 use crate::profile::Profile;
 
-/// One read of an order.
+/// What composing needs to know about an order.
 pub(super) struct OrderFacts {
     pub id: OrderId,
     /// The organiser's documents.
@@ -54,14 +54,14 @@ pub fn seller(map: &Map, organiser: &str) -> Seller {
     Seller { name, address, vat_number }
 }
 
-/// Returns a date as `Document::day` has it.
+/// Returns a date as the number YYYYMMDD.
 pub fn day_number(date: jiff::civil::Date) -> u32 {
     date.year().max(0) as u32 * 10_000 + date.month() as u32 * 100 + date.day() as u32
 }
 
 /// Returns the ID of the document that follows `earlier` others. After a loss of data, a lost document may have had
 /// that position, so the time of issue is added.
-pub fn document_id(event_id: u64, order: OrderId, earlier: usize, draft: &Draft, history: History) -> String {
+pub fn document_id(event_id: SaleId, order: OrderId, earlier: usize, draft: &Draft, history: History) -> String {
     let id = format!("{event_id}-{}-{}", id_text(order.0), earlier + 1);
     if draft.is_legacy || history == History::default() { id } else { format!("{id}.{}", draft.issued_at_ms) }
 }
@@ -155,7 +155,7 @@ impl Composer {
             heading,
             labels,
             transfer: order.transfer.clone().filter(|_| matches!(draft.source, Source::Advance { .. })),
-            ..draft.document(SaleId(event_id), order.id)
+            ..draft.document(event_id, order.id)
         };
         Ok(Record { document: Arc::new(document), refers_to: String::new(), customer })
     }
@@ -183,7 +183,7 @@ impl Composer {
         let list = order.price.as_ref().map(|it| &it.price_list.list);
         match item {
             InvoiceItem::Ticket { kind, section, seat, last_section, .. } => {
-                // Any node may freeze an invoice, so this uses no node's own language files.
+                // Any node may compose an invoice, so only the built-in languages are used.
                 static LANGUAGES: LazyLock<onsale_locale::Languages> = LazyLock::new(Default::default);
                 let (texts, event) = (LANGUAGES.find(language), &self.performance);
                 let place = SeatRef { section, seat };
@@ -216,7 +216,7 @@ impl Composer {
         let envelope = Envelope {
             fingerprint: 0,
             tags: Tags::default(),
-            ..master.encrypt_person(self.organiser.0, PartnerId(0), &billed)?
+            ..master.encrypt_person(self.organiser, PartnerId(0), &billed)?
         };
         Ok((Some(Arc::new(envelope)), language))
     }

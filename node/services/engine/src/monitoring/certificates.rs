@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use onsale_cluster::components::WallClock;
 use onsale_tls::Tls;
-use prometheus::core::{Collector, Desc};
-use prometheus::proto::MetricFamily;
+use prometheus::core::Collector;
 use prometheus::{GaugeVec, IntCounter, IntGauge, Opts, Registry};
 
-/// A collector that refreshes its values on each scrape.
+use super::{OnScrape, Scraped};
+
 pub struct Certificates {
     tls: Arc<Tls>,
     wall: Arc<dyn WallClock>,
@@ -19,7 +19,7 @@ pub struct Certificates {
 
 impl Certificates {
     pub fn register(registry: &Registry, tls: Arc<Tls>, wall: Arc<dyn WallClock>) -> prometheus::Result<()> {
-        registry.register(Box::new(Certificates {
+        registry.register(Box::new(OnScrape(Certificates {
             tls,
             wall,
             remaining: GaugeVec::new(
@@ -31,17 +31,18 @@ impl Certificates {
             )?,
             unusable: IntGauge::new(
                 "onsale_certificates_unusable",
-                "1 while the certificates in tls.directory are unusable and the node still \
-                 uses the previous ones.",
+                "1 while the certificates in tls.directory are unusable and the node still uses the previous ones.",
             )?,
             refused: IntCounter::new(
                 "onsale_tls_refused_total",
                 "Connections refused before their first call, because they did not use TLS \
                  or had an invalid certificate.",
             )?,
-        }))
+        })))
     }
+}
 
+impl Scraped for Certificates {
     fn refresh(&self) {
         let now_s = self.wall.now_ms() as f64 / 1000.0;
         for validity in self.tls.expiries() {
@@ -52,18 +53,7 @@ impl Certificates {
         self.refused.inc_by(refused.saturating_sub(self.refused.get()));
     }
 
-    fn collectors(&self) -> [&dyn Collector; 3] {
-        [&self.remaining, &self.unusable, &self.refused]
-    }
-}
-
-impl Collector for Certificates {
-    fn desc(&self) -> Vec<&Desc> {
-        self.collectors().into_iter().flat_map(Collector::desc).collect()
-    }
-
-    fn collect(&self) -> Vec<MetricFamily> {
-        self.refresh();
-        self.collectors().into_iter().flat_map(Collector::collect).collect()
+    fn collectors(&self) -> Vec<&dyn Collector> {
+        vec![&self.remaining, &self.unusable, &self.refused]
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use onsale_core::ids::ChannelId;
-use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry};
 
 /// The number of channels that get their own series.
 pub const CHANNELS_MAX: usize = 32;
@@ -18,15 +18,12 @@ pub struct ChannelMetrics {
 
 impl ChannelMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<ChannelMetrics> {
-        let seats = IntGaugeVec::new(
-            Opts::new(
-                "onsale_sale_channel_seats",
-                "Seats held and sold in sales this node leads, by channel. Channels beyond \
-                 the first 32 count as other.",
-            ),
+        let seats = register_int_gauge_vec_with_registry!(
+            "onsale_sale_channel_seats",
+            "Seats held and sold in sales this node leads, by channel. Channels beyond the first 32 count as other.",
             &["channel"],
+            registry
         )?;
-        registry.register(Box::new(seats.clone()))?;
         Ok(ChannelMetrics { seats, gauges: BTreeMap::new() })
     }
 
@@ -38,9 +35,7 @@ impl ChannelMetrics {
         for (channel, seats) in totals {
             let has_room = self.gauges.len() < CHANNELS_MAX;
             if !self.gauges.contains_key(channel) && has_room {
-                let label = channel.0.to_string();
-                let gauge = self.seats.with_label_values(&[label.as_str()]);
-                self.gauges.insert(*channel, gauge);
+                self.gauges.insert(*channel, self.seats.with_label_values(&[channel.0.to_string().as_str()]));
             }
             match self.gauges.get(channel) {
                 Some(gauge) => gauge.set(i64::try_from(*seats).unwrap_or(i64::MAX)),

@@ -6,12 +6,12 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 
 use onsale_cluster::Cluster;
-use prometheus::core::{Collector, Desc};
-use prometheus::proto::MetricFamily;
+use prometheus::core::Collector;
 use prometheus::{Gauge, IntGauge, Registry};
 use tokio::sync::watch;
 
-/// A collector that refreshes its values on each scrape.
+use super::{OnScrape, Scraped};
+
 pub struct Health {
     cluster: Cluster,
     /// True when the node is about to stop.
@@ -31,7 +31,7 @@ impl Health {
         leaving: watch::Receiver<bool>,
         directory: &Path,
     ) -> prometheus::Result<()> {
-        registry.register(Box::new(Health {
+        registry.register(Box::new(OnScrape(Health {
             cluster,
             leaving,
             directory: directory.to_owned(),
@@ -46,16 +46,17 @@ impl Health {
             )?,
             disk_free: Gauge::new(
                 "onsale_node_disk_free_bytes",
-                "Space available to the node on the disk that holds its data directory, in \
-                 bytes.",
+                "Space available to the node on the disk that holds its data directory, in bytes.",
             )?,
             disk: Gauge::new(
                 "onsale_node_disk_bytes",
                 "Size of the disk that holds the node's data directory, in bytes.",
             )?,
-        }))
+        })))
     }
+}
 
+impl Scraped for Health {
     fn refresh(&self) {
         let ready = !*self.leaving.borrow() && self.cluster.ready() && self.cluster.has_copied_uploads();
         self.ready.set(ready.into());
@@ -67,19 +68,8 @@ impl Health {
         }
     }
 
-    fn collectors(&self) -> [&dyn Collector; 5] {
-        [&self.ready, &self.stopped, &self.disputed, &self.disk_free, &self.disk]
-    }
-}
-
-impl Collector for Health {
-    fn desc(&self) -> Vec<&Desc> {
-        self.collectors().into_iter().flat_map(Collector::desc).collect()
-    }
-
-    fn collect(&self) -> Vec<MetricFamily> {
-        self.refresh();
-        self.collectors().into_iter().flat_map(Collector::collect).collect()
+    fn collectors(&self) -> Vec<&dyn Collector> {
+        vec![&self.ready, &self.stopped, &self.disputed, &self.disk_free, &self.disk]
     }
 }
 

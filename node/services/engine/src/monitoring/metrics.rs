@@ -15,17 +15,19 @@ use onsale_core::ids::ChannelId;
 use onsale_core::rejection::Phase;
 use onsale_core::waiting_room::VisitorCounts;
 use onsale_map::GroupId;
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, register_int_gauge_with_registry};
+use prometheus::{
+    IntCounter, IntGauge, IntGaugeVec, Registry, register_int_counter_vec_with_registry,
+    register_int_counter_with_registry, register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
+};
 
-use self::sales::{SaleGauges, SaleMetrics, SaleTotals};
+use self::sales::{SaleMetrics, SaleTotals};
 pub use self::waiting_room::AdmissionRates;
-use self::waiting_room::{RoomGauges, RoomMetrics, RoomTotals};
+use self::waiting_room::{RoomMetrics, RoomTotals};
 use super::channels::ChannelMetrics;
 use super::stalls::AdmissionBlocker;
 
 const PHASES: [&str; 3] = ["open", "paused", "closed"];
 
-/// The metric handles for the sales that this node leads.
 pub struct LeaderMetrics {
     after_sale: after_sale::AfterSaleMetrics,
     unresponsive: IntGauge,
@@ -41,35 +43,30 @@ pub struct LeaderMetrics {
     /// In the order of `AdmissionBlocker::ALL`.
     blocked_rooms: [IntGauge; 3],
     phase_changes: [IntCounter; 3],
-    by_size: [SizeMetrics; 3],
+    sales: [SaleMetrics; 3],
+    rooms: [RoomMetrics; 3],
     channels: ChannelMetrics,
     rounds: IntCounter,
-}
-
-struct SizeMetrics {
-    sales: SaleMetrics,
-    rooms: RoomMetrics,
 }
 
 /// The totals of one polling round.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Totals {
     /// Sales that this node leads, but that did not respond in time.
-    pub silent: u64,
+    pub unresponsive: u64,
     pub oversold: u64,
-    /// The after-sale totals.
     pub after_sale: after_sale::AfterSaleTotals,
     pub queued: u64,
-    pub queued_most: u64,
+    pub queued_max: u64,
     /// The largest backlog of log entries of any sale in each group.
     pub unapplied: BTreeMap<GroupId, u64>,
     /// The longest message queue of any local sale.
-    pub messages_most: u64,
+    pub messages_max: u64,
     /// Admission rounds that are waiting for the previous one to finish.
-    pub looks_due: u64,
+    pub overdue_rounds: u64,
     pub stalled: u64,
     /// Waiting rooms that cannot admit visitors, in the order of `AdmissionBlocker::ALL`.
-    pub held_up: [u64; 3],
+    pub blocked_rooms: [u64; 3],
     /// The sales that opened, paused and closed since the previous round.
     pub phase_changes: [u64; 3],
     /// In the order of `Size::ALL`. Payments for unknown events count towards the smallest size.
@@ -99,7 +96,7 @@ impl PreviousPoll {
 }
 
 impl Totals {
-    pub fn add(&mut self, stats: &SaleStats, before: Option<&PreviousPoll>, pace: AdmissionRates) {
+    pub fn add(&mut self, stats: &SaleStats, before: Option<&PreviousPoll>, rates: AdmissionRates) {
         self.after_sale.add(&stats.after_sale);
         self.oversold += stats.oversold_seats;
         for (channel, seats) in &stats.channel_seats {
@@ -108,32 +105,29 @@ impl Totals {
         if before.is_some_and(|before| before.phase != stats.phase) {
             self.count_phase(stats.phase);
         }
-        let size = Size::of(&stats.counts) as usize;
-        let Some(totals) = self.by_size.get_mut(size) else {
-            return;
-        };
+        let totals = &mut self.by_size[Size::of(&stats.counts) as usize];
         totals.sales.add(stats);
         if let Some(room) = &stats.room {
             let before = before.map(|before| &before.census);
-            totals.rooms.add(room, before, pace);
+            totals.rooms.add(room, before, rates);
         }
     }
 
     /// Counts payments received for unknown events.
     pub(crate) fn add_unmatched(&mut self, count: usize) {
-        if let Some(small) = self.by_size.first_mut() {
-            // Index 2 is the payment state "unmatched".
-            small.sales.payments[2] += count as u64;
-        }
+        let [small, ..] = &mut self.by_size;
+        let [.., unmatched] = &mut small.sales.payments;
+        *unmatched += count as u64;
     }
 
     /// Counts a sale that has entered `phase` since the previous round.
     pub(crate) fn count_phase(&mut self, phase: Phase) {
+        let [opened, paused, closed] = &mut self.phase_changes;
         match phase {
             Phase::Announced => {}
-            Phase::Open => self.phase_changes[0] += 1,
-            Phase::Paused => self.phase_changes[1] += 1,
-            Phase::Closed => self.phase_changes[2] += 1,
+            Phase::Open => *opened += 1,
+            Phase::Paused => *paused += 1,
+            Phase::Closed => *closed += 1,
         }
     }
 }
@@ -141,40 +135,35 @@ impl Totals {
 impl LeaderMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<LeaderMetrics> {
         let gauge = |name: &str, help: &str| register_int_gauge_with_registry!(name, help, registry);
-        let phase_changes = IntCounterVec::new(
-            Opts::new(
-                "onsale_sale_phase_changes_total",
-                "Changes of phase (opened, paused, closed) of sales this node leads.",
-            ),
+        let phase_changes = register_int_counter_vec_with_registry!(
+            "onsale_sale_phase_changes_total",
+            "Changes of phase (opened, paused, closed) of sales this node leads.",
             &["phase"],
+            registry
         )?;
-        registry.register(Box::new(phase_changes.clone()))?;
-        let rounds = IntCounter::new(
+        let rounds = register_int_counter_with_registry!(
             "onsale_observe_rounds_total",
             "Times this node has collected metrics from all sales it leads.",
+            registry
         )?;
-        registry.register(Box::new(rounds.clone()))?;
         let unapplied = gauges(
             registry,
             "onsale_sale_unapplied_entries",
-            "Largest backlog of unapplied log entries among the sales on this node, by \
-             group.",
+            "Largest backlog of unapplied log entries among the sales on this node, by group.",
             &["group"],
         )?;
-        let held_up = gauges(
+        let blocked_rooms = gauges(
             registry,
             "onsale_queue_held_up_rooms",
             "Waiting rooms that should be open but admit nobody, although visitors are \
              waiting and seats are available, by reason.",
             &["why"],
         )?;
-        let (sales, rooms) = (SaleGauges::new(registry)?, RoomGauges::new(registry)?);
         Ok(LeaderMetrics {
             after_sale: after_sale::AfterSaleMetrics::new(registry)?,
             unresponsive: gauge(
                 "onsale_sale_silent",
-                "Sales this node leads that reported no metrics, because they are frozen or \
-                 slow to respond.",
+                "Sales this node leads that reported no metrics, because they are frozen or slow to respond.",
             )?,
             oversold: gauge(
                 "onsale_sale_oversold_seats",
@@ -192,8 +181,7 @@ impl LeaderMetrics {
             exported_groups: Vec::new(),
             messages_max: gauge(
                 "onsale_sale_queued_messages_most",
-                "Length of the longest message queue among the sales on this node, \
-                 including committed entries.",
+                "Length of the longest message queue among the sales on this node, including committed entries.",
             )?,
             overdue_rounds: gauge(
                 "onsale_queue_looks_due",
@@ -206,30 +194,31 @@ impl LeaderMetrics {
                  admission intervals at the target rate, although visitors are waiting and \
                  seats are available.",
             )?,
-            blocked_rooms: AdmissionBlocker::ALL.map(|reason| held_up.with_label_values(&[reason.name()])),
+            blocked_rooms: AdmissionBlocker::ALL.map(|reason| blocked_rooms.with_label_values(&[reason.name()])),
             phase_changes: PHASES.map(|phase| phase_changes.with_label_values(&[phase])),
-            by_size: Size::ALL.map(|size| SizeMetrics { sales: sales.for_size(size), rooms: rooms.for_size(size) }),
+            sales: SaleMetrics::by_size(registry)?,
+            rooms: RoomMetrics::by_size(registry)?,
             channels: ChannelMetrics::new(registry)?,
             rounds,
         })
     }
 
     pub fn update(&mut self, totals: &Totals) {
-        self.unresponsive.set(gauge(totals.silent));
+        self.unresponsive.set(gauge(totals.unresponsive));
         self.oversold.set(gauge(totals.oversold));
         self.queued.set(gauge(totals.queued));
-        self.queued_max.set(gauge(totals.queued_most));
+        self.queued_max.set(gauge(totals.queued_max));
         self.update_unapplied(&totals.unapplied);
-        self.messages_max.set(gauge(totals.messages_most));
-        self.overdue_rounds.set(gauge(totals.looks_due));
+        self.messages_max.set(gauge(totals.messages_max));
+        self.overdue_rounds.set(gauge(totals.overdue_rounds));
         self.stalled.set(gauge(totals.stalled));
-        set_all(&self.blocked_rooms, &totals.held_up);
+        set_all(&self.blocked_rooms, &totals.blocked_rooms);
         for (counter, by) in self.phase_changes.iter().zip(totals.phase_changes) {
             counter.inc_by(by);
         }
-        for (handles, totals) in self.by_size.iter().zip(&totals.by_size) {
-            handles.sales.update(&totals.sales);
-            handles.rooms.update(&totals.rooms);
+        for (size, totals) in totals.by_size.iter().enumerate() {
+            self.sales[size].update(&totals.sales);
+            self.rooms[size].update(&totals.rooms);
         }
         self.channels.update(&totals.channel_seats);
         self.after_sale.update(&totals.after_sale);
@@ -245,18 +234,14 @@ impl LeaderMetrics {
             }
         }
         for (group, entries) in backlogs {
-            let label = group.to_string();
-            let series = self.unapplied.with_label_values(&[label.as_str()]);
-            series.set(gauge(*entries));
+            self.unapplied.with_label_values(&[group.to_string().as_str()]).set(gauge(*entries));
             self.exported_groups.push(*group);
         }
     }
 }
 
 fn gauges(registry: &Registry, name: &str, help: &str, labels: &[&str]) -> prometheus::Result<IntGaugeVec> {
-    let gauges = IntGaugeVec::new(Opts::new(name, help), labels)?;
-    registry.register(Box::new(gauges.clone()))?;
-    Ok(gauges)
+    register_int_gauge_vec_with_registry!(name, help, labels, registry)
 }
 
 fn set_all(gauges: &[IntGauge], values: &[u64]) {

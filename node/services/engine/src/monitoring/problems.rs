@@ -15,7 +15,6 @@ const LOG_EVERY: Duration = Duration::from_secs(60);
 /// The most problems logged in one round. The rest are only counted.
 const LINES_MAX: usize = 20;
 
-/// A problem that polling a sale can detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Problem {
     Oversold,
@@ -50,7 +49,6 @@ struct Ongoing {
     logged_at: Option<Instant>,
 }
 
-/// Tracks ongoing problems across polling rounds.
 #[derive(Default)]
 pub(crate) struct ProblemLog {
     ongoing: BTreeMap<(SaleId, Problem), Ongoing>,
@@ -76,14 +74,12 @@ impl ProblemLog {
 
     /// Returns the problems to log now, and the logged ones that have been resolved.
     fn update(&mut self, current: &BTreeSet<(SaleId, Problem)>, now: Instant) -> (Problems, Problems) {
-        let was_logged = self.ongoing.iter().filter(|(_, it)| it.logged_at.is_some());
-        let logged = was_logged.map(|(key, _)| *key);
+        let logged = self.ongoing.iter().filter(|(_, it)| it.logged_at.is_some()).map(|(key, _)| *key);
         let resolved = logged.filter(|key| !current.contains(key)).collect();
         self.ongoing.retain(|key, _| current.contains(key));
         let mut due = Vec::new();
         for key in current {
-            let new = Ongoing { since: now, logged_at: None };
-            let ongoing = self.ongoing.entry(*key).or_insert(new);
+            let ongoing = self.ongoing.entry(*key).or_insert(Ongoing { since: now, logged_at: None });
             let is_due = match ongoing.logged_at {
                 Some(logged_at) => now.duration_since(logged_at) >= LOG_EVERY,
                 None => now.duration_since(ongoing.since) >= GRACE,

@@ -3,11 +3,11 @@
 
 use std::{fs, thread};
 
-use prometheus::core::{Collector, Desc};
-use prometheus::proto::MetricFamily;
+use prometheus::core::Collector;
 use prometheus::{Counter, Gauge, IntGauge, IntGaugeVec, Opts, Registry};
 
 use super::usage::{cpu_of_stat, resident_of_statm};
+use super::{OnScrape, Scraped};
 
 /// Reads `/proc/self` at each scrape.
 pub struct Process {
@@ -30,7 +30,7 @@ impl Process {
             started: Gauge::new("process_start_time_seconds", "Start time of the process, in Unix seconds.")?,
         };
         process.started.set(started_ms as f64 / 1000.0);
-        registry.register(Box::new(process))?;
+        registry.register(Box::new(OnScrape(process)))?;
         let build = IntGaugeVec::new(
             Opts::new("onsale_build_info", "Always 1. The label gives the running version."),
             &["version"],
@@ -44,7 +44,9 @@ impl Process {
         }
         registry.register(Box::new(cpus))
     }
+}
 
+impl Scraped for Process {
     fn refresh(&self) {
         let read = |name: &str| fs::read_to_string(format!("/proc/self/{name}")).ok();
         if let Some(cpu) = read("stat").as_deref().and_then(cpu_of_stat) {
@@ -65,19 +67,8 @@ impl Process {
         }
     }
 
-    fn collectors(&self) -> [&dyn Collector; 6] {
-        [&self.cpu, &self.resident, &self.open_files, &self.open_files_max, &self.threads, &self.started]
-    }
-}
-
-impl Collector for Process {
-    fn desc(&self) -> Vec<&Desc> {
-        self.collectors().into_iter().flat_map(Collector::desc).collect()
-    }
-
-    fn collect(&self) -> Vec<MetricFamily> {
-        self.refresh();
-        self.collectors().into_iter().flat_map(Collector::collect).collect()
+    fn collectors(&self) -> Vec<&dyn Collector> {
+        vec![&self.cpu, &self.resident, &self.open_files, &self.open_files_max, &self.threads, &self.started]
     }
 }
 

@@ -33,12 +33,11 @@ const LEADERS_EVERY: Duration = Duration::from_millis(100);
 const CONCURRENT_READS: usize = 8;
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The parts of the node that polling uses.
 pub struct Source {
     pub sales: Arc<Sales>,
     pub cluster: Cluster,
     /// Receives a sample of each sale in every round.
-    pub book: Arc<ForecastStore>,
+    pub forecasts: Arc<ForecastStore>,
     /// The wait estimates shown to visitors.
     pub waits: Arc<WaitTimes>,
 }
@@ -96,13 +95,12 @@ async fn poll_once(
     for sale in source.sales.actors() {
         let queued = sale.queued_commands() as u64;
         totals.queued += queued;
-        totals.queued_most = totals.queued_most.max(queued);
+        totals.queued_max = totals.queued_max.max(queued);
         let unapplied = totals.unapplied.entry(sale.group()).or_default();
         *unapplied = sale.unapplied_entries().max(*unapplied);
         let messages = sale.queued_messages() as u64;
-        totals.messages_most = totals.messages_most.max(messages);
-        // `looks_due` counts the overdue ticks of the sales' admission controllers.
-        totals.looks_due += sale.admission_rates().pending_ticks();
+        totals.messages_max = totals.messages_max.max(messages);
+        totals.overdue_rounds += sale.admission_rates().pending_ticks();
         // An organiser's queue counts as load, but it has none of an event's statistics.
         if sale.id().is_organiser() {
             continue;
@@ -125,8 +123,7 @@ async fn poll_once(
         totals.add_unmatched(source.cluster.map().unmatched_payments.len());
     }
     let led_count = led_sales.len() - archived + archived / ARCHIVED_PER_SALE;
-    // Drop the forecasts of sales that this node no longer leads.
-    source.book.retain_sales(&led_sales.into_iter().collect());
+    source.forecasts.retain_sales(&led_sales.into_iter().collect());
 
     // Then read the changed sales. Add every led sale to the totals and to its forecast, and detect its problems.
     let fresh = futures::stream::iter(changed)
@@ -138,7 +135,7 @@ async fn poll_once(
         let reading = match reading {
             Ok(reading) => reading,
             Err(problem) => {
-                totals.silent += 1;
+                totals.unresponsive += 1;
                 problems.insert((sale.id(), problem));
                 continue;
             }
@@ -170,7 +167,7 @@ async fn poll_once(
                 problems.insert((id, Problem::Halted));
             }
             if let Some(reason) = status.blocker {
-                totals.held_up[reason as usize] += 1;
+                totals.blocked_rooms[reason as usize] += 1;
                 problems.insert((id, Problem::HeldUp(reason)));
             }
             rooms.insert(id, status);
@@ -180,9 +177,9 @@ async fn poll_once(
             // The sale was created since the last round, not taken over from another leader.
             totals.count_phase(stats.phase);
         }
-        source.book.add_sample(id, stats);
+        source.forecasts.add_sample(id, stats);
         if sale.is_archived() {
-            source.book.drop_curve(id);
+            source.forecasts.drop_curve(id);
         }
         readings.push((id, reading));
     }

@@ -90,8 +90,7 @@ impl RoomStatus {
 
     /// Returns whether nobody has been admitted for longer than the target rate explains.
     pub fn is_stalled(&self, now: Instant) -> bool {
-        let since = self.idle_since;
-        since.is_some_and(|since| now.duration_since(since) >= self.grace)
+        self.idle_since.is_some_and(|since| now.duration_since(since) >= self.grace)
     }
 }
 

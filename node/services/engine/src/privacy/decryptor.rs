@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::QuestionAnswer;
+use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::Envelope;
 
@@ -12,13 +13,13 @@ use super::MasterKeyFile;
 #[derive(Clone)]
 pub struct Decryptor {
     file: Arc<MasterKeyFile>,
-    event_id: u64,
+    event_id: SaleId,
     is_masked: bool,
 }
 
 impl Decryptor {
     /// Creates a decryptor that does not mask its output.
-    pub fn unmasked(file: Arc<MasterKeyFile>, event_id: u64) -> Decryptor {
+    pub fn unmasked(file: Arc<MasterKeyFile>, event_id: SaleId) -> Decryptor {
         Decryptor { file, event_id, is_masked: false }
     }
 

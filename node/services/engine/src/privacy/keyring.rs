@@ -73,7 +73,7 @@ impl MasterKeys {
 #[cfg(test)]
 mod tests {
     use onsale_api::privacy::Person;
-    use onsale_core::ids::PartnerId;
+    use onsale_core::ids::{PartnerId, SaleId};
     use onsale_core::rejection::Rejection;
 
     use super::*;
@@ -92,14 +92,14 @@ mod tests {
         let second = rotate(&first, 2);
         let third = rotate(&second, 3);
         let ada = Person { name: "Ada".into(), ..Person::default() };
-        let new = third.encrypt_person(5, PartnerId(1), &ada).unwrap();
+        let new = third.encrypt_person(SaleId(5), PartnerId(1), &ada).unwrap();
         for retired in [&first, &second] {
-            let mut old = retired.encrypt_person(5, PartnerId(1), &ada).unwrap();
+            let mut old = retired.encrypt_person(SaleId(5), PartnerId(1), &ada).unwrap();
             assert_eq!((old.master, old.fingerprint, &old.tags), (new.master, new.fingerprint, &new.tags));
-            old.key = third.rewrap(5, &old).unwrap();
+            old.key = third.rewrap(SaleId(5), &old).unwrap();
             for envelope in [&old, &new] {
-                assert!(third.decrypt_person(5, envelope) == Ok(ada.clone()));
-                assert!(retired.decrypt_person(5, envelope) == Err(Rejection::OtherMasterKey));
+                assert!(third.decrypt_person(SaleId(5), envelope) == Ok(ada.clone()));
+                assert!(retired.decrypt_person(SaleId(5), envelope) == Err(Rejection::OtherMasterKey));
             }
         }
         assert!(MasterKeys::unlock(&[[1; 32], [2; 32]], Some(third.keyring())).is_none());

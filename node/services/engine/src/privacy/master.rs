@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use onsale_api::privacy::{Field, Person, normalize};
 use onsale_auth::secret::random;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::{Envelope, Tag, Tags, WORDS_MAX};
 use onsale_log::v1::Keyring;
@@ -25,7 +25,6 @@ const PADDED_BYTES: usize = 64;
 /// An envelope's key encrypts one message only, so its nonce may be fixed.
 const FIXED_NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
-/// The cluster's master keys.
 #[derive(Clone)]
 pub struct MasterKeys {
     /// The retired keys, oldest first, and then the current one.
@@ -51,7 +50,7 @@ impl Key {
     pub fn new(secret: &[u8; 32]) -> Key {
         let id = sign(secret, b"onsale master id");
         Key {
-            // Never 0, which stands for a node without a key.
+            // `| 1` avoids 0, which stands for a node without a key.
             id: u64::from_le_bytes(std::array::from_fn(|at| id[at])) | 1,
             secret: *secret,
             deriving: sign(secret, b"onsale deriving"),
@@ -73,17 +72,16 @@ fn derive(key: &[u8; 32], purpose: &str, salt: &[u8]) -> [u8; 32] {
     sign(key, &[purpose.as_bytes(), &[0], salt].concat())
 }
 
-fn encrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: u64, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
-    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
+fn encrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: SaleId, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
+    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.0.to_le_bytes());
     cipher.seal_in_place_append_tag(nonce, Aad::from(event), &mut bytes).ok()?;
     Some(bytes)
 }
 
-fn decrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: u64, bytes: &[u8]) -> Option<Vec<u8>> {
-    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.to_le_bytes());
+fn decrypt(cipher: &LessSafeKey, nonce: [u8; NONCE_LEN], event_id: SaleId, bytes: &[u8]) -> Option<Vec<u8>> {
+    let (nonce, event) = (Nonce::assume_unique_for_key(nonce), event_id.0.to_le_bytes());
     let mut bytes = bytes.to_vec();
-    let opened = cipher.open_in_place(nonce, Aad::from(event), &mut bytes);
-    let length = opened.ok()?.len();
+    let length = cipher.open_in_place(nonce, Aad::from(event), &mut bytes).ok()?.len();
     bytes.truncate(length);
     Some(bytes)
 }
@@ -147,7 +145,7 @@ impl MasterKeys {
         self.all_keys().map(Key::backup_key).collect()
     }
 
-    pub fn encrypt_person(&self, event_id: u64, partner: PartnerId, person: &Person) -> Result<Envelope, Rejection> {
+    pub fn encrypt_person(&self, event_id: SaleId, partner: PartnerId, person: &Person) -> Result<Envelope, Rejection> {
         let mut plain = person.to_bytes();
         let fingerprint = self.hash(event_id, "print", &plain);
         plain.resize(plain.len().next_multiple_of(PADDED_BYTES), 0);
@@ -164,26 +162,26 @@ impl MasterKeys {
         sealed().ok_or(Rejection::NotSealed)
     }
 
-    pub fn decrypt_person(&self, event_id: u64, envelope: &Envelope) -> Result<Person, Rejection> {
+    pub fn decrypt_person(&self, event_id: SaleId, envelope: &Envelope) -> Result<Person, Rejection> {
         Person::from_bytes(&self.plain_text(event_id, envelope)?).ok_or(Rejection::NotSealed)
     }
 
     /// Like `decrypt_person`, but decodes only the name.
-    pub fn decrypt_name(&self, event_id: u64, envelope: &Envelope) -> Result<String, Rejection> {
+    pub fn decrypt_name(&self, event_id: SaleId, envelope: &Envelope) -> Result<String, Rejection> {
         Person::name_from_bytes(&self.plain_text(event_id, envelope)?).ok_or(Rejection::NotSealed)
     }
 
-    fn plain_text(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
+    fn plain_text(&self, event_id: SaleId, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
         let key = self.unwrap_key(event_id, envelope)?;
         cipher(&key).and_then(|it| decrypt(&it, FIXED_NONCE, event_id, &envelope.sealed)).ok_or(Rejection::NotSealed)
     }
 
     /// Returns an envelope's own key, wrapped under the current master key.
-    pub fn rewrap(&self, event_id: u64, envelope: &Envelope) -> Option<Vec<u8>> {
+    pub fn rewrap(&self, event_id: SaleId, envelope: &Envelope) -> Option<Vec<u8>> {
         self.wrap_key(event_id, self.unwrap_key(event_id, envelope).ok()?)
     }
 
-    fn wrap_key(&self, event_id: u64, key: Vec<u8>) -> Option<Vec<u8>> {
+    fn wrap_key(&self, event_id: SaleId, key: Vec<u8>) -> Option<Vec<u8>> {
         let nonce = random::<NONCE_LEN>().ok()?;
         let mut wrapped = encrypt(&self.current().wrapping, nonce, event_id, key)?;
         // After a rotation, the key's ID is appended. Without one, the first key is implied.
@@ -193,7 +191,7 @@ impl MasterKeys {
         Some([&nonce[..], &wrapped].concat())
     }
 
-    fn unwrap_key(&self, event_id: u64, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
+    fn unwrap_key(&self, event_id: SaleId, envelope: &Envelope) -> Result<Vec<u8>, Rejection> {
         let key = self.all_keys().find(|key| key.id == envelope.key_id() && envelope.master == self.id());
         let key = key.ok_or(Rejection::OtherMasterKey)?;
         let unwrapped = || {
@@ -205,7 +203,7 @@ impl MasterKeys {
     }
 
     /// Returns the tag of a text, ignoring case and ASCII punctuation, or 0 if nothing else remains.
-    pub fn tag(&self, event_id: u64, field: Field, text: &str) -> Tag {
+    pub fn tag(&self, event_id: SaleId, field: Field, text: &str) -> Tag {
         let (label, normalized) = match field {
             Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
             Field::Name => ("name", normalize::fold_text(text)),
@@ -223,14 +221,14 @@ impl MasterKeys {
     }
 
     /// Returns the tags of a text's first words.
-    pub(crate) fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
+    pub(crate) fn word_tags(&self, event_id: SaleId, text: &str) -> Vec<Tag> {
         // One tag is left for the last digits of the phone number.
         let words = normalize::words(text).take(WORDS_MAX - 1);
         words.map(|word| self.tag(event_id, Field::Word, &word)).collect()
     }
 
     /// Returns the tags of a text in each Unicode encoding, starting with the typed one.
-    pub fn equivalent_tags(&self, event_id: u64, field: Field, text: &str) -> Vec<Tag> {
+    pub fn equivalent_tags(&self, event_id: SaleId, field: Field, text: &str) -> Vec<Tag> {
         // A subject is the partner's own key, in which every byte counts.
         if matches!(field, Field::Subject(_)) {
             return vec![self.tag(event_id, field, text)];
@@ -243,17 +241,17 @@ impl MasterKeys {
     }
 
     /// Returns the tags that the spellings of a whole name share. Decrypt a hit and confirm it with `person::same`.
-    pub fn name_tags(&self, event_id: u64, name: &str) -> Vec<Tag> {
+    pub fn name_tags(&self, event_id: SaleId, name: &str) -> Vec<Tag> {
         let tag = |key: &String| self.hash(event_id, "folded name", key.as_bytes()) | Tags::FOLDED_NAME;
         person::keys(name).iter().map(tag).collect()
     }
 
-    pub(crate) fn term_tags(&self, event_id: u64, terms: &Terms) -> Terms<Tag> {
+    pub(crate) fn term_tags(&self, event_id: SaleId, terms: &Terms) -> Terms<Tag> {
         terms.map(|term| self.hash(event_id, "word", term.as_bytes()))
     }
 
     /// Adds the tags of the folded (normalised) name if they all fit.
-    fn with_folded(&self, event_id: u64, person: &Person, words: Vec<Tag>) -> Vec<Tag> {
+    fn with_folded(&self, event_id: SaleId, person: &Person, words: Vec<Tag>) -> Vec<Tag> {
         let mut all = self.name_tags(event_id, &person.name);
         all.extend(self.term_tags(event_id, &person.terms()).into_all());
         all.extend(&words);
@@ -263,7 +261,7 @@ impl MasterKeys {
         if all.len() <= WORDS_MAX { all } else { words }
     }
 
-    fn tags(&self, event_id: u64, partner: PartnerId, person: &Person) -> Tags {
+    fn tags(&self, event_id: SaleId, partner: PartnerId, person: &Person) -> Tags {
         if person.answers.is_some() {
             return Tags { answers_at: Some(0), ..Tags::default() };
         }
@@ -294,13 +292,13 @@ impl MasterKeys {
     }
 
     /// Returns the tags by which an event's limits find an address.
-    pub(crate) fn inbox(&self, event_id: u64, mail: &str) -> onsale_domain::holds::buyer_limits::Inbox {
+    pub(crate) fn inbox(&self, event_id: SaleId, mail: &str) -> onsale_domain::holds::buyer_limits::EmailTags {
         let (mailbox, mail) = (self.inbox_tag(event_id, mail), self.tag(event_id, Field::Mail, mail));
-        onsale_domain::holds::buyer_limits::Inbox { mailbox, mail }
+        onsale_domain::holds::buyer_limits::EmailTags { mailbox, mail }
     }
 
     /// Tags a plain address as releases before 0.4 did. That tag would confuse `a-b` with `ab`, so others get a new one.
-    fn inbox_tag(&self, event_id: u64, mail: &str) -> Tag {
+    fn inbox_tag(&self, event_id: SaleId, mail: &str) -> Tag {
         let inbox = onsale_units::email::inbox(mail).unwrap_or_else(|| normalize::mail(mail));
         let mut local_part = inbox.chars().take_while(|it| *it != '@');
         if local_part.all(char::is_alphanumeric) {
@@ -310,9 +308,9 @@ impl MasterKeys {
         }
     }
 
-    fn hash(&self, event_id: u64, label: &str, bytes: &[u8]) -> Tag {
+    fn hash(&self, event_id: SaleId, label: &str, bytes: &[u8]) -> Tag {
         let mut hash = hmac::Context::with_key(&self.hashing);
-        for part in [&event_id.to_le_bytes()[..], label.as_bytes(), &[0], bytes] {
+        for part in [&event_id.0.to_le_bytes()[..], label.as_bytes(), &[0], bytes] {
             hash.update(part);
         }
         let hash = hash.sign();
@@ -334,7 +332,7 @@ mod tests {
     fn only_punctuation_within_a_number_changes_an_invoice_address() {
         let [plain, respelled, range] = ["Weg 12, 10115", "WEG 12 10115.", "Weg 1-2, 10115"].map(|address| {
             let person = Person { invoice_to: address.into(), ..Person::default() };
-            MasterKeys::new(&[1; 32]).tags(5, PartnerId(1), &person).invoice_to
+            MasterKeys::new(&[1; 32]).tags(SaleId(5), PartnerId(1), &person).invoice_to
         });
         assert_eq!(plain, respelled);
         assert_ne!(plain, range);
@@ -344,19 +342,19 @@ mod tests {
     fn envelope_is_bound_to_its_content_event_and_master_key() {
         let (master, shop) = (MasterKeys::new(&[1; 32]), PartnerId(1));
         let ada = Person { subject: "7".into(), name: "Ada Byron".into(), ..Person::default() };
-        let [first, second] = [(); 2].map(|()| master.encrypt_person(5, shop, &ada).unwrap());
-        assert!(master.decrypt_person(5, &first) == Ok(ada.clone()));
+        let [first, second] = [(); 2].map(|()| master.encrypt_person(SaleId(5), shop, &ada).unwrap());
+        assert!(master.decrypt_person(SaleId(5), &first) == Ok(ada.clone()));
         assert!(first.key != second.key && first.sealed != second.sealed);
         assert_eq!((first.fingerprint, &first.tags), (second.fingerprint, &second.tags));
-        assert_eq!(first.tags.name, master.tag(5, Field::Name, " ada  BYRON"));
+        assert_eq!(first.tags.name, master.tag(SaleId(5), Field::Name, " ada  BYRON"));
 
-        let other_shop = master.encrypt_person(5, PartnerId(2), &ada).unwrap();
+        let other_shop = master.encrypt_person(SaleId(5), PartnerId(2), &ada).unwrap();
         assert_ne!(first.tags.subject, other_shop.tags.subject);
-        assert_ne!(first.tags.name, master.tag(6, Field::Name, &ada.name));
+        assert_ne!(first.tags.name, master.tag(SaleId(6), Field::Name, &ada.name));
         let refusal = |master: &MasterKeys, event, envelope| master.decrypt_person(event, envelope).err();
-        assert_eq!(refusal(&MasterKeys::new(&[2; 32]), 5, &first), Some(Rejection::OtherMasterKey));
-        assert_eq!(refusal(&master, 6, &first), Some(Rejection::NotSealed));
+        assert_eq!(refusal(&MasterKeys::new(&[2; 32]), SaleId(5), &first), Some(Rejection::OtherMasterKey));
+        assert_eq!(refusal(&master, SaleId(6), &first), Some(Rejection::NotSealed));
         let mixed = Envelope { key: second.key, ..first.clone() };
-        assert_eq!(refusal(&master, 5, &mixed), Some(Rejection::NotSealed));
+        assert_eq!(refusal(&master, SaleId(5), &mixed), Some(Rejection::NotSealed));
     }
 }

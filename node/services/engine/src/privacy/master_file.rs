@@ -199,8 +199,7 @@ impl MasterKeyFile {
         let digits = hex::encode(random::<32>()?);
         let suffix = format!("{:x}", u64::from_le_bytes(random()?));
         let draft = self.path.with_extension(suffix);
-        let mut options = fs::OpenOptions::new();
-        let mut file = options.write(true).create_new(true).mode(0o600).open(&draft)?;
+        let mut file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft)?;
         let linked =
             writeln!(file, "{digits}").and_then(|()| file.sync_all()).and_then(|()| fs::hard_link(&draft, &self.path));
         fs::remove_file(&draft)?;
@@ -213,8 +212,7 @@ impl MasterKeyFile {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error.into()),
         }
-        let directory = self.path.parent();
-        let directory = directory.context("the path has no parent directory")?;
+        let directory = self.path.parent().context("the path has no parent directory")?;
         Ok(fs::File::open(directory)?.sync_all()?)
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::Field;
+use onsale_core::ids::SaleId;
 use onsale_domain::orders::vault::{Envelope, Tag};
 use onsale_units::text::person::{self, Terms};
 
@@ -13,7 +14,7 @@ use super::master::MasterKeys;
 /// *Folding* normalises case, accents and other spelling variants. Older envelopes have no tags of folded text.
 pub struct PersonSearch {
     master: Arc<MasterKeys>,
-    event_id: u64,
+    event_id: SaleId,
     text: String,
     terms: Terms,
     /// The tags of the text as typed, which every release has stored.
@@ -26,7 +27,7 @@ pub struct PersonSearch {
 }
 
 impl PersonSearch {
-    pub fn new(master: Arc<MasterKeys>, event_id: u64, text: &str) -> PersonSearch {
+    pub fn new(master: Arc<MasterKeys>, event_id: SaleId, text: &str) -> PersonSearch {
         let terms = Terms::of_query(text);
         PersonSearch {
             name: master.tag(event_id, Field::Name, text),
@@ -93,14 +94,14 @@ mod tests {
             ("Äa Äb Äc Äd Äe Äf Äg Äh", "aeh aa", "az"),
         ] {
             let person = Person { name: name.into(), ..Person::default() };
-            let new = master.encrypt_person(5, PartnerId(1), &person).unwrap();
+            let new = master.encrypt_person(SaleId(5), PartnerId(1), &person).unwrap();
             let mut old = new.clone();
-            old.tags.words = master.word_tags(5, name);
+            old.tags.words = master.word_tags(SaleId(5), name);
             assert!(old.tags.is_unfolded());
             let is_retained = |tag: &Tag| new.tags.words.contains(tag);
             assert!(old.tags.words.iter().all(is_retained));
             for envelope in [new, old] {
-                let finds = |text| PersonSearch::new(Arc::clone(&master), 5, text).matches(&envelope);
+                let finds = |text| PersonSearch::new(Arc::clone(&master), SaleId(5), text).matches(&envelope);
                 assert!(finds(name) && finds(same) && !finds(other), "{name}");
             }
         }

@@ -28,7 +28,8 @@ impl Search {
             let keys = if let Criterion::Text(Field::Mail, mail) = wanted {
                 Vec::from_iter(address_key(&master, organiser, mail))
             } else {
-                let own = findings.matched.iter().filter(|it| self.events.organiser(it.0) == Some(organiser));
+                let own =
+                    findings.matched.iter().filter(|(event_id, _)| self.events.organiser(*event_id) == Some(organiser));
                 let entries = own.filter_map(|it| findings.entries.get(it));
                 Vec::from_iter(entries.filter_map(|it| key_of(&master, organiser, it.kept.partner, &it.person)))
             };

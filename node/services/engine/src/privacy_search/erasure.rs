@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use onsale_api::privacy::Criterion;
 use onsale_api::sets::set_of;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::Origin;
 use tokio::time::Instant;
@@ -16,15 +17,15 @@ use crate::routing::Router;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Findings {
-    /// Erases the entries. `send` runs commands in their events. Like it, this returns each command's event and log
-    /// index. `None` means that only some entries may have been erased.
+    /// Erases the entries with `send`, which runs commands in their events. Both return each command's event ID and
+    /// log index. `None` means that the erasure may be incomplete.
     pub async fn erase<F, E>(
         &self,
         router: Arc<dyn Router>,
-        send: impl Fn(Vec<(u64, Service)>) -> F,
-    ) -> Option<Vec<(u64, u64)>>
+        send: impl Fn(Vec<(SaleId, Service)>) -> F,
+    ) -> Option<Vec<(SaleId, u64)>>
     where
-        F: Future<Output = Result<Vec<(u64, u64)>, E>>,
+        F: Future<Output = Result<Vec<(SaleId, u64)>, E>>,
     {
         let mut applied = Vec::new();
         for round in self.erasures(&*router) {
@@ -67,9 +68,9 @@ impl Findings {
     ///
     /// Every other Raft group with personal data gets an empty command, which makes it scrub its files too. They may
     /// still contain data that an earlier attempt erased, or that came with a rejected call.
-    fn erasures(&self, router: &dyn Router) -> Vec<Vec<(u64, Service)>> {
+    fn erasures(&self, router: &dyn Router) -> Vec<Vec<(SaleId, Service)>> {
         let mut rounds = rounds(self.entries.keys(), &self.matched);
-        let group = |event_id: &u64| group_of(router, *event_id);
+        let group = |event_id: &SaleId| group_of(router, *event_id);
         let erased = self.entries.keys().map(|(event_id, _)| group(event_id));
         let mut covered = set_of(erased);
         let mut empty = Vec::new();
@@ -85,14 +86,13 @@ impl Findings {
         }
         rounds.push(empty);
         let erase = |(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers });
-        let rounds = rounds.into_iter();
-        rounds.map(|round| round.into_iter().map(erase).collect()).collect()
+        rounds.into_iter().map(|round| round.into_iter().map(erase).collect()).collect()
     }
 }
 
 /// Orders an erasure so that a retry still finds everything that a failure left: an entry outlives those found through
 /// it. Direct matches therefore go last, and within an event older entries go first.
-fn rounds<'a>(entries: impl Iterator<Item = &'a (u64, u32)>, matched: &BTreeSet<(u64, u32)>) -> Vec<Vec<Chunk>> {
+fn rounds<'a>(entries: impl Iterator<Item = &'a (SaleId, u32)>, matched: &BTreeSet<(SaleId, u32)>) -> Vec<Vec<Chunk>> {
     let reached = entries.filter(|entry| !matched.contains(*entry));
     // Stage 0 has the indirect matches and stage 1 the direct ones. Within a stage, round N takes the Nth chunk of
     // every event, so different events can be erased concurrently.
@@ -107,8 +107,8 @@ fn rounds<'a>(entries: impl Iterator<Item = &'a (u64, u32)>, matched: &BTreeSet<
     rounds.into_values().collect()
 }
 
-fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
-    Some(router.cluster()?.map().sales.get(&event_id)?.group)
+fn group_of(router: &dyn Router, event_id: SaleId) -> Option<u32> {
+    Some(router.cluster()?.map().sales.get(&event_id.0)?.group)
 }
 
 #[cfg(test)]
@@ -119,10 +119,12 @@ mod tests {
 
     #[test]
     fn entry_is_erased_after_those_found_through_it() {
+        let (first, second) = (SaleId(1), SaleId(2));
         let full = ENVELOPES_PER_COMMAND_MAX as u32;
-        let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
-        entries.extend([(1, 0), (1, 1)]);
-        let expected = [vec![(1, vec![0]), (2, (0..full).collect())], vec![(2, vec![full])], vec![(1, vec![1])]];
-        assert_eq!(rounds(entries.iter(), &[(1, 1)].into()), expected);
+        let mut entries: BTreeSet<_> = (0..=full).map(|number| (second, number)).collect();
+        entries.extend([(first, 0), (first, 1)]);
+        let expected =
+            [vec![(first, vec![0]), (second, (0..full).collect())], vec![(second, vec![full])], vec![(first, vec![1])]];
+        assert_eq!(rounds(entries.iter(), &[(first, 1)].into()), expected);
     }
 }

@@ -11,7 +11,7 @@ use crate::routing::Router;
 pub(super) enum Events {
     OfOrganisers(Arc<Map>, BTreeSet<String>),
     /// The organiser of each event, for a router without a cluster.
-    Listed(BTreeMap<u64, String>),
+    Listed(BTreeMap<SaleId, String>),
 }
 
 impl Events {
@@ -23,28 +23,28 @@ impl Events {
         }
         let all = router.events_after(SaleId(0), usize::MAX).into_iter();
         let known = all.filter(|event| knows_organiser(&event.organiser));
-        Events::Listed(known.map(|event| (event.sale.0, event.organiser)).collect())
+        Events::Listed(known.map(|event| (event.sale, event.organiser)).collect())
     }
 
     /// Returns `None` for an event that is not covered.
-    pub(super) fn organiser(&self, event_id: u64) -> Option<&String> {
+    pub(super) fn organiser(&self, event_id: SaleId) -> Option<&String> {
         match self {
             Events::OfOrganisers(map, known) => {
-                let entry = map.sales.get(&event_id)?;
+                let entry = map.sales.get(&event_id.0)?;
                 known.get(&entry.organiser).filter(|_| entry.state != SaleState::Reserved)
             }
             Events::Listed(events) => events.get(&event_id),
         }
     }
 
-    pub(super) fn contains(&self, event_id: u64) -> bool {
+    pub(super) fn contains(&self, event_id: SaleId) -> bool {
         self.organiser(event_id).is_some()
     }
 
     /// Returns the events of one organiser, or all.
-    pub(super) fn of(&self, organiser: Option<&String>) -> Vec<u64> {
-        let mut ids: Vec<u64> = match self {
-            Events::OfOrganisers(map, _) => map.sales.keys().copied().collect(),
+    pub(super) fn of(&self, organiser: Option<&String>) -> Vec<SaleId> {
+        let mut ids: Vec<SaleId> = match self {
+            Events::OfOrganisers(map, _) => map.sales.keys().map(|id| SaleId(*id)).collect(),
             Events::Listed(events) => events.keys().copied().collect(),
         };
         ids.retain(|id| self.organiser(*id).is_some_and(|own| organiser.is_none_or(|it| it == own)));

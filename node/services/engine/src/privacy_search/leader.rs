@@ -47,7 +47,7 @@ pub(super) async fn fetch(
         }
     };
     let page = timeout_at(deadline, attempts).await;
-    Ok(page.map_err(|_| SearchFailure::Unread(request.event_id))??)
+    Ok(page.map_err(|_| SearchFailure::Unread(SaleId(request.event_id)))??)
 }
 
 /// Reads a page from the local replica, after confirming that this node is still the leader.
@@ -57,7 +57,6 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
     let replica = router.replica(id)?;
     replica.read_barrier().await.ok()?;
     let query = request.clone();
-    // An archived event's summary may be able to answer without loading the event.
     let from_summary = move |summary: &ArchiveSummary| summary.vault.answer(&query);
     let read = replica.read_or_cached(move |sale, _| page(sale, &request, starts_at_ms), from_summary);
     read.await.ok()
@@ -73,7 +72,7 @@ fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Resul
             || request.with_in_house && order.is_some_and(|it| sale.is_sold_in_house(it, partner))
     };
     let subject = |number| vault.envelope(number).map(|it| it.tags.subject);
-    let found = |number: u32, owner: Option<u32>, is_through_owner: bool| {
+    let to_found = |number: u32, owner: Option<u32>, is_through_owner: bool| {
         let record = vault.get(number)?;
         let is_disowned = matches!(record.origin, Origin::Order { order } | Origin::Checkout { order, .. }
             if request.skips_disowned && sale.is_disowned(order));
@@ -110,13 +109,13 @@ fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Resul
             break;
         }
         let owner = if request.with_owned { sale.owner_of(number) } else { Some(number) };
-        let Some(envelope) = found(number, owner, false) else {
+        let Some(envelope) = to_found(number, owner, false) else {
             continue;
         };
         page.envelopes.push(envelope);
         if request.with_owned && owner == Some(number) {
             let owned = sale.owned_by(number).into_iter();
-            page.envelopes.extend(owned.filter_map(|it| found(it, owner, true)));
+            page.envelopes.extend(owned.filter_map(|it| to_found(it, owner, true)));
         }
     }
     Ok(page)

@@ -1,5 +1,5 @@
-//! Finds what belongs to the owner of an email address, as `Sale::owner_of` decides it: the purchases that now have
-//! the address, with their attendees and earlier contacts, and nothing of those that were moved to another.
+//! Finds the personal data that belongs to an email address (see `Sale::owner_of`): the purchases that have the address
+//! now, with their attendees and earlier contacts. Purchases whose address was changed to another are left out.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
@@ -31,7 +31,7 @@ impl Search {
         self.of_address_in(mail, self.events.of(None)).await
     }
 
-    /// Like `of_address`, but skips the finished events in which the address is no current contact. That is enough to
+    /// Like `of_address`, but skips the finished events where the address is not a current contact. That is enough to
     /// list its orders, but not for an export or an erasure.
     pub async fn of_buyer(&self, mail: &str) -> Result<Findings, SearchFailure> {
         if let Events::OfOrganisers(_, organisers) = &*self.events
@@ -44,7 +44,7 @@ impl Search {
         self.of_address(mail).await
     }
 
-    async fn of_address_in(&self, mail: &str, events: Vec<u64>) -> Result<Findings, SearchFailure> {
+    async fn of_address_in(&self, mail: &str, events: Vec<SaleId>) -> Result<Findings, SearchFailure> {
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
         }
@@ -71,7 +71,7 @@ impl Search {
     }
 
     /// Returns these contacts, given by event and entry number, and the entries that they own.
-    pub async fn of_contacts(&self, contacts: &[(u64, u32)]) -> Result<Findings, SearchFailure> {
+    pub async fn of_contacts(&self, contacts: &[(SaleId, u32)]) -> Result<Findings, SearchFailure> {
         let (search, mut findings) = (self.following_owners(), Findings::default());
         let master = self.router.master_file().read().ok();
         let mut visible = contacts.to_vec();
@@ -99,7 +99,7 @@ impl Search {
         let is_match = |it: &Entry| findings.matched.contains(&(it.event_id, it.number));
         let is_trusted = |it: &Entry| {
             requester == Requester::Staff
-                && !(may_be_shops(&it.person.subject)
+                && !(may_be_from_shop(&it.person.subject)
                     && (!it.person.order_url.is_empty() || shops::is_own_shop(self.router.cluster(), it.kept.partner)))
         };
         let others = self.of_subjects(&findings, |it| is_match(it) && is_trusted(it)).await?;
@@ -120,7 +120,7 @@ impl Findings {
     /// Completes an erasure: removes the erased addresses from the organisers' customers, and extends its receipt.
     pub async fn scrub_customers(&self, router: &dyn Router, indexes: &mut Indexes) -> Result<(), SearchFailure> {
         let mut actors = Vec::from_iter(self.events.iter().filter_map(|(id, has_data)| has_data.then_some(*id)));
-        actors.extend(self.marketing.keys().map(|name| SaleId::of_organiser(name, 0).0));
+        actors.extend(self.marketing.keys().map(|name| SaleId::of_organiser(name)));
         Ok(customers::scrub(router, actors, indexes).await?)
     }
 }
@@ -128,11 +128,11 @@ impl Findings {
 /// Returns whether an envelope that a leader has found is the wanted person's. One with a partner's own customer ID that
 /// differs from the buyer's is another person, and is found only by its own details.
 pub(super) fn is_wanted(found: &FoundEnvelope, person: &Person) -> bool {
-    let is_separate = found.has_other_subject && !may_be_shops(&person.subject);
+    let is_separate = found.has_other_subject && !may_be_from_shop(&person.subject);
     if found.is_through_owner { !is_separate } else { is_separate || !found.has_other_owner }
 }
 
 /// The shop's subjects are empty, or 32 hexadecimal digits.
-fn may_be_shops(subject: &str) -> bool {
+fn may_be_from_shop(subject: &str) -> bool {
     matches!(subject.len(), 0 | 32) && subject.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

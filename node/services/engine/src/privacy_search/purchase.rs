@@ -24,7 +24,7 @@ const ORDERS_MAX: usize = 1_000;
 
 /// An order, paid or not, with its contact.
 pub struct Part {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order: OrderId,
     pub state: FoundOrder,
     pub contact: Option<(VaultEntry, Person)>,
@@ -41,21 +41,27 @@ pub struct Purchase {
     master: Arc<MasterKeys>,
 }
 
+/// Whether to also list the linked orders of the same purchase.
+enum Neighbours {
+    Read,
+    Skip,
+}
+
 impl Search {
     /// Returns `None` if the order does not exist, or the caller may not see it.
-    pub async fn part(&self, event_id: u64, order: OrderId) -> Result<Option<Part>, SearchFailure> {
-        self.read_part(event_id, order, false).await
+    pub async fn part(&self, event_id: SaleId, order: OrderId) -> Result<Option<Part>, SearchFailure> {
+        self.read_part(event_id, order, Neighbours::Skip).await
     }
 
     /// Fails with `UnknownOrder` if the named order has no contact.
-    pub async fn purchase(&self, event_id: u64, order: OrderId) -> Result<Purchase, SearchFailure> {
-        let named = self.read_part(event_id, order, true).await?.ok_or(Rejection::UnknownOrder)?;
+    pub async fn purchase(&self, event_id: SaleId, order: OrderId) -> Result<Purchase, SearchFailure> {
+        let named = self.read_part(event_id, order, Neighbours::Read).await?.ok_or(Rejection::UnknownOrder)?;
         let (_, buyer) = named.contact.clone().ok_or(Rejection::UnknownOrder)?;
-        let mut seen = set_of([(SaleId(event_id), order)]);
+        let mut seen = set_of([(event_id, order)]);
         let (mut pending, mut parts) = (named.neighbours.clone(), Vec::new());
         while let Some((event, order)) = pending.pop_first() {
             if seen.insert((event, order))
-                && let Some(mut part) = self.read_part(event.0, order, true).await?
+                && let Some(mut part) = self.read_part(event, order, Neighbours::Read).await?
             {
                 check_limit(seen.len(), ORDERS_MAX)?;
                 pending.append(&mut part.neighbours);
@@ -74,7 +80,7 @@ impl Search {
     }
 
     /// Returns the contacts of an order's purchase, and the entries that they own. An order without a contact has none.
-    pub(super) async fn of_purchase(&self, event_id: u64, order: OrderId) -> Result<Findings, SearchFailure> {
+    pub(super) async fn of_purchase(&self, event_id: SaleId, order: OrderId) -> Result<Findings, SearchFailure> {
         let parts = match self.purchase(event_id, order).await {
             Err(SearchFailure::Rejected(Rejection::UnknownOrder)) => return Ok(Findings::default()),
             purchase => purchase?.parts,
@@ -88,9 +94,9 @@ impl Search {
 
     async fn read_part(
         &self,
-        event_id: u64,
+        event_id: SaleId,
         order: OrderId,
-        with_neighbours: bool,
+        neighbours: Neighbours,
     ) -> Result<Option<Part>, SearchFailure> {
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
@@ -99,12 +105,12 @@ impl Search {
         }
         let master = self.router.master_file().read().ok();
         let request = FindEnvelopesRequest {
-            event_id,
+            event_id: event_id.0,
             master: master.as_deref().map_or(0, MasterKeys::id),
             partner_id: self.partner.map(|partner| partner.0),
             with_in_house: self.includes_in_house,
             order_id: order.to_bytes().into(),
-            with_neighbours,
+            with_neighbours: matches!(neighbours, Neighbours::Read),
             ..Default::default()
         };
         let page = leader::fetch(&*self.router, request, self.deadline).boxed().await?;
@@ -131,7 +137,7 @@ impl Purchase {
         new: &Person,
         by_staff: bool,
         keeps_codes: bool,
-    ) -> Result<Vec<(u64, Service)>, Rejection> {
+    ) -> Result<Vec<(SaleId, Service)>, Rejection> {
         let email_changes = self.parts.iter().map(|it| it.state.email_changes).max().unwrap_or(0);
         let (mut checks, mut commands) = (Vec::new(), Vec::new());
         for part in &self.parts {
@@ -159,7 +165,7 @@ impl Purchase {
     }
 
     /// Returns the commands that report the purchase as somebody else's, or withdraw that report.
-    pub fn reports(&self, is_disowned: bool) -> Vec<(u64, Service)> {
+    pub fn reports(&self, is_disowned: bool) -> Vec<(SaleId, Service)> {
         let report = |part: &Part| {
             let (order, contact) = (part.order, part.contact.as_ref()?.0.envelope.fingerprint());
             Some((part.event_id, Service::DisownOrder { order, contact, is_disowned }))
@@ -177,10 +183,10 @@ pub fn has_same_mail(one: &Person, other: &Person) -> bool {
     normalize::mail(&one.mail) == normalize::mail(&other.mail)
 }
 
-/// Applies the change from `old` to `new` to an order's contact. It keeps details of its own, such as another billing
-/// address.
+/// Applies the change from `old` to `new` to an order's contact. A field that differs from `old`, such as another
+/// billing address, is kept, unless it follows the email address and that has changed.
 fn with_changes(mut own: Person, old: &Person, new: &Person) -> Person {
-    let is_moved = !has_same_mail(old, new);
+    let has_new_address = !has_same_mail(old, new);
     for (own, old, new, follows_address) in [
         (&mut own.mail, &old.mail, &new.mail, true),
         (&mut own.subject, &old.subject, &new.subject, true),
@@ -192,7 +198,7 @@ fn with_changes(mut own: Person, old: &Person, new: &Person) -> Person {
         (&mut own.invoice_to, &old.invoice_to, &new.invoice_to, false),
         (&mut own.vat_number, &old.vat_number, &new.vat_number, false),
     ] {
-        if own == old || follows_address && is_moved && old != new {
+        if own == old || follows_address && has_new_address && old != new {
             own.clone_from(new);
         }
     }

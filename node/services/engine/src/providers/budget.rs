@@ -8,9 +8,10 @@
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Duration;
 
+use onsale_core::ids::SaleId;
 use onsale_log::peer::v1::Usage;
 use onsale_units::lock;
 use tokio::time::Instant;
@@ -83,7 +84,7 @@ struct State {
     limits: BTreeMap<String, Limit>,
     peers: Vec<Usage>,
     /// The events whose waiting rooms are admitting on this node, and when each last queried its rate.
-    rooms: BTreeMap<u64, Instant>,
+    rooms: BTreeMap<SaleId, Instant>,
     /// The slowdown of admissions, caused by 429s on buyers' requests.
     admission: Slowdown,
     counts: Counts,
@@ -165,7 +166,7 @@ impl Budget {
 
     /// Returns when to try again, if background requests are already reserved beyond `HORIZON`.
     pub fn backlog(&self, endpoint: &str, priority: Priority, now: Instant) -> Option<Instant> {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         let [total, own] = [TOTAL, endpoint].map(|name| state.limit(name).next[priority as usize]);
         let at = total.max(own)?.checked_sub(HORIZON)?;
         (priority != Priority::Buyer && at > now).then_some(at)
@@ -179,7 +180,7 @@ impl Budget {
         now: Instant,
         deadline: Instant,
     ) -> Result<Instant, Exhausted> {
-        let (mut state, rank) = (self.lock(), priority as usize);
+        let (mut state, rank) = (lock(&self.state), priority as usize);
         let earliest = now.checked_sub(BURST).unwrap_or(now);
         let (mut send_at, mut reserved) = (now, Vec::new());
         // The request needs a slot in both limits. Neither is reserved unless both meet the deadline.
@@ -206,7 +207,7 @@ impl Budget {
 
     /// Counts a request that is about to be sent. Returns false if a pause has begun since it was reserved.
     pub fn spend(&self, endpoint: &str, priority: Priority, now: Instant) -> bool {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         if state.limit(endpoint).paused_until > Some(now) {
             return false;
         }
@@ -220,7 +221,7 @@ impl Budget {
 
     /// Learns from a response's status and its `Retry-After` header.
     pub fn observe(&self, endpoint: &str, priority: Priority, status: u16, retry_after: &str, now: Instant) {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         // Only this endpoint pauses: a webhook, which anybody can send, must not stop the checkout.
         if let (429 | 503, Ok(pause_s)) = (status, retry_after.parse()) {
             state.limit(endpoint).paused_until = Some(now + Duration::from_secs(pause_s).min(PAUSE_MAX));
@@ -239,8 +240,8 @@ impl Budget {
     }
 
     /// Returns the payments per second that an event's waiting room may cause. Admitting rooms get equal shares.
-    pub(crate) fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
-        let mut state = self.lock();
+    pub(crate) fn payments_per_s(&self, event: SaleId, is_admitting: bool, now: Instant) -> f64 {
+        let mut state = lock(&self.state);
         state.rooms.retain(|other, at| *other != event && now - *at < ROOM_IDLE);
         let remote = state.peers.iter().filter(|it| it.limit == ROOMS);
         let others = state.rooms.len() as f64 + remote.map(|it| f64::from(it.claims)).sum::<f64>();
@@ -255,7 +256,7 @@ impl Budget {
         if !self.is_limited() {
             return Vec::new();
         }
-        let state = self.lock();
+        let state = lock(&self.state);
         // `claims` is the number of equal shares that this node wants: one per waiting room, or one if it is saturated.
         let row = |limit: &str, rank: usize, rate: f64, claims: usize| Usage {
             account: account.to_owned(),
@@ -278,12 +279,12 @@ impl Budget {
     }
 
     pub(crate) fn set_peers(&self, usage: Vec<Usage>) {
-        self.lock().peers = usage;
+        lock(&self.state).peers = usage;
     }
 
     /// Returns the counts since the last call.
     pub(crate) fn take_counts(&self) -> Counts {
-        std::mem::take(&mut self.lock().counts)
+        std::mem::take(&mut lock(&self.state).counts)
     }
 
     /// Returns the requests per second that this node may send at one priority.
@@ -296,8 +297,7 @@ impl Budget {
         // Subtract what higher priorities use. Peers that are saturated at this priority share the rest equally, and
         // the others keep what they use. With a limit of 100, buyers using 35 and one saturated peer, bulk requests get
         // (95 - 35) / 2 = 30 a second.
-        let higher_rates = limit.rates[..rank].iter().map(|rate| rate.at(now));
-        left -= higher_rates.sum::<f64>();
+        left -= limit.rates[..rank].iter().map(|rate| rate.at(now)).sum::<f64>();
         let mut shares = 1.0;
         let same_limit = peers.iter().filter(|it| it.limit == name);
         for peer in same_limit.filter(|it| it.priority as usize <= rank) {
@@ -308,10 +308,6 @@ impl Budget {
             }
         }
         left.max(capacity * FLOOR) / shares
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
     }
 }
 

@@ -35,8 +35,8 @@ pub fn close_command(order: OrderId) -> Command<'static> {
 /// over.
 pub(super) fn settle(due: &PaymentTask) -> Vec<Command<'static>> {
     match due {
-        PaymentTask::Ask { is_over: false, .. } => Vec::new(),
-        PaymentTask::Ask { order, .. } => vec![close_command(*order)],
+        PaymentTask::Poll { is_over: false, .. } => Vec::new(),
+        PaymentTask::Poll { order, .. } => vec![close_command(*order)],
         PaymentTask::Refund { order, reference, number, .. } => vec![Command::RecordRefund {
             order: *order,
             charge: Box::new(ChargeName { provider: provider(), reference: reference.clone() }),

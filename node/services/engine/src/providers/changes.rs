@@ -1,4 +1,4 @@
-//! Reads what has happened at a provider, within its account's request budget.
+//! Reads the payments that changed at a provider, for `comparison`, within the account's request budget.
 
 use std::collections::BTreeMap;
 

@@ -55,7 +55,7 @@ impl Providers {
             };
             reported.amount = recorded.money.amount;
         }
-        let with = |charge| PaymentStatus {
+        let status_with = |charge| PaymentStatus {
             payment: status.payment.clone(),
             is_open: status.is_open,
             charges: vec![charge],
@@ -64,7 +64,7 @@ impl Providers {
         // Refunds are compared below by their amounts, which these commands would not carry.
         let refunds = std::mem::take(&mut reported.refunds);
         let platform_fee = reported.platform_fee;
-        let (_, commands) = self.commands(provider, &with(reported))?;
+        let (_, commands) = self.commands(provider, &status_with(reported))?;
         let position = commands.iter().position(|it| matches!(it, Command::RecordCharge { .. }));
         let (of_charge, later) = commands.split_at(position.map_or(0, |at| at + 1));
         let Some(Command::RecordCharge { order, charge: name, money, .. }) = of_charge.last() else {
@@ -158,7 +158,7 @@ pub fn is_unfinished(charge: &Charge) -> bool {
     states.any(|it| it == RefundState::Pending) || charge.dispute.is_some_and(|it| it.state == DisputeState::Open)
 }
 
-/// Counts the differences that a person must settle. After a guess, the buyer has what they paid for.
+/// Counts the differences that a person must settle. `GuessedTickets` is not one, as the buyer has what they paid for.
 pub fn unsettled_differences(comparison: &ProviderComparison) -> usize {
     comparison.differences.iter().filter(|it| it.kind() != Kind::GuessedTickets).count()
 }

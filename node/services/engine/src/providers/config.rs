@@ -87,15 +87,13 @@ impl ProviderConfig {
             return account.open(context, &onsale_payments::account::read_key_file);
         };
         account.open(context, &|name| {
-            let key = stored.keys.get(&*name.to_string_lossy());
-            let key = key.map(|secret| secret.0.clone());
+            let key = stored.keys.get(&*name.to_string_lossy()).map(|secret| secret.0.clone());
             key.ok_or_else(|| format!("{}: is required", name.display()))
         })
     }
 
     pub(super) fn destination(&self) -> Result<Destination, String> {
-        let stored = self.stored.as_ref();
-        let Some(allowed) = stored.and_then(|it| it.allow_private.as_ref()) else {
+        let Some(allowed) = self.stored.as_ref().and_then(|it| it.allow_private.as_ref()) else {
             return Ok(Destination::PaymentProvider);
         };
         let guard = onsale_post::AddressGuard::new(allowed)?;

@@ -28,8 +28,7 @@ impl FailedStarts {
     }
 
     pub(super) fn is_failing(&self, now: Instant) -> bool {
-        let streak = *lock(&self.0);
-        streak.is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < FAILURE_TTL)
+        lock(&self.0).is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < FAILURE_TTL)
     }
 }
 

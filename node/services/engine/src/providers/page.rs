@@ -41,6 +41,7 @@ impl Pages {
         self.language.get(&format!("common.payment.{name}")).unwrap_or_default()
     }
 
+    /// Renders paragraphs, with a link to the shop if its URL is known.
     pub fn explanation(&self, lines: &[&str], shop: &str) -> String {
         self.document(&html! {
             @for line in lines { p { (line) } }
@@ -57,6 +58,7 @@ impl Pages {
         })
     }
 
+    /// Renders a link that is followed automatically. Unlike a redirect, this makes our page the referrer.
     pub fn link(&self, url: &str) -> String {
         self.document(&html! { a href=(url) { (self.text("continue")) } script { (PreEscaped(FOLLOW)) } })
     }
@@ -102,20 +104,6 @@ impl Pages {
         };
         document.into_string()
     }
-}
-
-pub fn notice(text: &str) -> String {
-    explanation(&[text], "")
-}
-
-/// Renders paragraphs, with a link to the shop if its URL is known.
-pub fn explanation(lines: &[&str], shop: &str) -> String {
-    Pages::default().explanation(lines, shop)
-}
-
-/// Renders a link that is followed automatically. Unlike a redirect, this makes our page the referrer.
-pub fn link(url: &str) -> String {
-    Pages::default().link(url)
 }
 
 /// Renders a form that is submitted to the provider automatically.

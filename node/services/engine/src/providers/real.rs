@@ -54,12 +54,10 @@ impl PartialEq for LiveAccount {
 impl Eq for LiveAccount {}
 
 impl LiveAccount {
-    /// Returns whether a refund at the provider goes unnoticed until the next comparison.
     pub fn misses_refund_notices(&self) -> bool {
         self.config.misses_refund_notices()
     }
 
-    /// See [`ProviderConfig::is_public`].
     pub fn is_public(&self) -> bool {
         self.config.is_public()
     }
@@ -94,7 +92,6 @@ impl LiveAccount {
         self.settings.supports_currency(currency).then(|| self.settings.kind())
     }
 
-    /// Returns whether the account accepts this payment.
     pub fn accepts(&self, terms: &PaymentTerms) -> bool {
         self.settings.supports(terms)
     }
@@ -141,7 +138,6 @@ impl LiveAccount {
             self.config.open_account(AccountContext {
                 transport: Box::new(transport.map_err(|error| error.to_string())?),
                 title: self.title().to_owned(),
-                // The webhook URL, and the URL to which buyers return.
                 webhook_url: format!("{base}/news"),
                 return_url: Box::new(move |terms| return_url(&base, &secret, terms)),
             })
@@ -164,8 +160,7 @@ impl LiveAccount {
             account.begin(&terms, until_s, &purchase, fee)
         };
         let result = self.step(Priority::Buyer, begin).await;
-        let failure = result.as_ref().err();
-        self.failed_starts.record(failure, Instant::now());
+        self.failed_starts.record(result.as_ref().err(), Instant::now());
         result
     }
 
@@ -192,14 +187,13 @@ impl LiveAccount {
         }
     }
 
-    /// Polls a payment's status.
     pub async fn poll_status(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.step(Priority::Poll, move |account| account.ask(&terms)).await
+        self.step(Priority::Poll, move |account| account.poll(&terms)).await
     }
 
     /// Polls despite the circuit breaker, because the buyer has just returned and polling may capture the money.
     pub async fn poll_after_return(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
-        self.run_urgent(move |account| account.ask(&terms)).await
+        self.run_urgent(move |account| account.poll(&terms)).await
     }
 
     /// Returns the provider's page that the buyer must visit again, if any. It makes no request.
@@ -235,7 +229,7 @@ impl LiveAccount {
 
     /// Verifies and parses a webhook. Also returns the HTTP status and body to reply with once it is committed.
     pub async fn parse_webhook(&self, webhook: Message) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
-        let parse = move |account: &dyn Account| Ok((account.hear(&webhook)?, account.receipt(&webhook)));
+        let parse = move |account: &dyn Account| Ok((account.read_webhook(&webhook)?, account.receipt(&webhook)));
         self.run(Priority::Buyer, &self.webhooks, &Breaker::default(), parse).await
     }
 
@@ -264,8 +258,7 @@ impl LiveAccount {
         priority: Priority,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let slots = &self.steps[priority as usize];
-        self.run(priority, slots, &self.breaker, step).await
+        self.run(priority, &self.steps[priority as usize], &self.breaker, step).await
     }
 
     /// Runs a step for a caller who is waiting, even if the circuit breaker is open.
@@ -273,8 +266,7 @@ impl LiveAccount {
         &self,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let slots = &self.steps[Priority::Buyer as usize];
-        self.run(Priority::Buyer, slots, &Breaker::default(), step).await
+        self.run(Priority::Buyer, &self.steps[Priority::Buyer as usize], &Breaker::default(), step).await
     }
 
     async fn run<T: Send + 'static>(
@@ -292,8 +284,7 @@ impl LiveAccount {
             // No buyer is waiting for this step, and giving up halfway would waste its requests.
             deadline = Instant::now() + WAIT_MAX;
         }
-        let permit = breaker.admit();
-        let permit = permit.map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
+        let permit = breaker.admit().map_err(|deferred| Failure::Unknown(deferred.to_string()))?;
         let budget = Arc::clone(&self.budget);
         let work = tokio::task::spawn_blocking(move || {
             // The thread holds the slot, because it keeps running even if the caller times out.

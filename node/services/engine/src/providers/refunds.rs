@@ -16,46 +16,46 @@ use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, Refu
 
 use super::{Provider, Providers};
 
+enum Refusal {
+    Final,
+    Temporary,
+}
+
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
 pub(crate) fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
-    refusal_for(task, reason, true)
+    refusal_for(task, reason, Refusal::Final)
 }
 
 /// Returns the command that notes why a refund has to wait.
 pub(crate) fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
-    refusal_for(task, reason, false)
+    refusal_for(task, reason, Refusal::Temporary)
 }
 
-/// Stops the task's refund if `is_final`, and otherwise only records why it is delayed.
-fn refusal_for(task: &PaymentTask, reason: &str, is_final: bool) -> Vec<Command<'static>> {
+fn refusal_for(task: &PaymentTask, reason: &str, kind: Refusal) -> Vec<Command<'static>> {
     let PaymentTask::Refund { order, provider, reference, number, .. } = task.clone() else {
         return Vec::new();
     };
     let charge = ChargeName { provider, reference };
-    vec![refusal(order, charge, number, reason, is_final)]
+    vec![refusal(order, charge, number, reason, kind)]
 }
 
 /// Builds the command for a provider's refusal. `message` has the form `REASON` or `REASON (request ID ID)`.
-fn refusal(order: OrderId, charge: ChargeName, number: u16, message: &str, is_final: bool) -> Command<'static> {
+fn refusal(order: OrderId, charge: ChargeName, number: u16, message: &str, kind: Refusal) -> Command<'static> {
     let parts = message.strip_suffix(')').and_then(|it| it.rsplit_once(" (request ID "));
-    let [reason, request_id] = <[&str; 2]>::from(parts.unwrap_or((message, ""))).map(|text| {
-        let truncated = text.char_indices().take_while(|(at, it)| at + it.len_utf8() <= TEXT_MAX);
-        String::from_iter(truncated.map(|(_, it)| it))
-    });
-    if is_final {
-        Service::StopRefund { order, charge, number, reason, request_id }.into()
-    } else {
-        Service::DelayRefund { order, charge, number, reason, request_id }.into()
+    let (reason, request_id) = parts.unwrap_or((message, ""));
+    let [reason, request_id] = [reason, request_id].map(|text| text[..text.floor_char_boundary(TEXT_MAX)].to_owned());
+    match kind {
+        Refusal::Final => Service::StopRefund { order, charge, number, reason, request_id }.into(),
+        Refusal::Temporary => Service::DelayRefund { order, charge, number, reason, request_id }.into(),
     }
 }
 
 /// Returns the command that notes why a refund failed. It has to precede the failure, which renumbers the refund.
 pub(super) fn failure_reason(order: OrderId, name: &ChargeName, charge: &Charge) -> Option<Command<'static>> {
-    let refunds = charge.refunds.iter();
-    let failed = refunds.filter(|it| it.state == RefundState::Failed);
+    let failed = charge.refunds.iter().filter(|it| it.state == RefundState::Failed);
     let number = failed.map(|it| it.number).max()?;
     let reason = charge.refund_failure.as_ref()?;
-    Some(refusal(order, name.clone(), number, reason, false))
+    Some(refusal(order, name.clone(), number, reason, Refusal::Temporary))
 }
 
 impl Provider {
@@ -115,18 +115,17 @@ impl Provider {
     /// Checks the response to a task. Only its own refund can be confirmed, because every other one has a task that
     /// knows its amount. Returns the command that records a lost refund, if the provider has paid another amount.
     pub(super) fn check_due_refund(&self, task: &PaymentTask, charge: &mut Charge) -> Option<Command<'static>> {
-        let due = match task {
+        let (reference, number, owed) = match task {
             PaymentTask::Refund { reference, number, money, is_part, .. }
                 if reference.as_bytes() == charge.id.as_bytes() =>
             {
-                let owed = self.units.to_provider(money.currency(), money.amount);
-                Some((reference, *number, if *is_part { owed } else { Some(charge.amount) }))
+                let part = self.units.to_provider(money.currency(), money.amount);
+                (reference, *number, if *is_part { part } else { Some(charge.amount) })
             }
-            PaymentTask::Refund { .. } | PaymentTask::Ask { .. } => None,
-        };
-        let Some((reference, number, owed)) = due else {
-            drop_unconfirmed_refunds(charge, |_| false);
-            return None;
+            PaymentTask::Refund { .. } | PaymentTask::Poll { .. } => {
+                drop_unconfirmed_refunds(charge, |_| false);
+                return None;
+            }
         };
         // 0 means that the provider omitted the amount, which the sandbox's protocol allows.
         let is_lost = |it: &Refund| it.number == number && it.amount != 0 && Some(it.amount) != owed;
@@ -161,8 +160,7 @@ fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bo
 }
 
 fn completed(charge: &Charge) -> impl Iterator<Item = &Refund> {
-    let refunds = charge.refunds.iter();
-    refunds.filter(|it| it.state == RefundState::Done)
+    charge.refunds.iter().filter(|it| it.state == RefundState::Done)
 }
 
 fn is_fully_refunded(charge: &Charge) -> bool {

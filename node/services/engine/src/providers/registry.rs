@@ -114,8 +114,7 @@ impl Providers {
 
     /// Returns the names of the configured accounts.
     pub fn names(&self) -> Vec<&str> {
-        let providers = self.configured.iter().map(|(provider, _)| provider);
-        providers.map(|it| it.name.as_str()).collect()
+        self.configured.iter().map(|(provider, _)| provider.name.as_str()).collect()
     }
 
     /// Finds any account by its name. A stored account hides a configured one, so its money is never redirected.
@@ -196,7 +195,7 @@ impl Providers {
         let (organiser, from_ms) = match map.payment_accounts.get(provider.name.as_str()) {
             Some(account) => (account.organiser.clone(), account.changed_at_ms),
             None => {
-                let (_, owner) = self.configured.iter().find(|it| it.0.name.is(name))?;
+                let (_, owner) = self.configured.iter().find(|(provider, _)| provider.name.is(name))?;
                 (owner.clone().unwrap_or_default(), 0)
             }
         };
@@ -288,8 +287,7 @@ impl Providers {
     }
 
     pub(super) fn is_reinstating(&self) -> bool {
-        let router = self.router();
-        router.as_deref().and_then(crate::routing::Router::cluster).is_some_and(|it| it.is_reinstating())
+        self.router().is_some_and(|router| router.cluster().is_some_and(|it| it.is_reinstating()))
     }
 
     pub(super) fn map(&self) -> Arc<Map> {
@@ -298,8 +296,7 @@ impl Providers {
 
     /// Returns the name and organiser of each configured account that no stored one hides.
     fn visible_configured<'a>(&'a self, map: &'a Map) -> impl Iterator<Item = (&'a str, Option<&'a str>)> {
-        let all = self.configured.iter();
-        let all = all.map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
+        let all = self.configured.iter().map(|(provider, owner)| (provider.name.as_str(), owner.as_deref()));
         all.filter(|(name, _)| !map.payment_accounts.contains_key(&name.to_ascii_lowercase()))
     }
 

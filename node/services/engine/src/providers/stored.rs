@@ -107,8 +107,7 @@ pub(super) fn config(
     // `source` supplies the addresses and secrets. For a connected account, that is its platform.
     let (mut value, mut source) = (json!({}), account);
     if account.kind == CONNECTED {
-        let platform = map.payment_accounts.get(&account.platform);
-        let platform = platform.filter(|it| it.kind == PLATFORM);
+        let platform = map.payment_accounts.get(&account.platform).filter(|it| it.kind == PLATFORM);
         source = platform.ok_or("platform: must name a Stripe Connect platform. Add one first")?.as_ref();
         value["connect"] = connect_settings(&settings(account))?;
     }

@@ -1,6 +1,6 @@
 //! Keeps test money from buying real tickets. An account in test mode is *barred* from a real event as soon as a shop
-//! with a public URL, or a partner on another machine, could sell it, unless the operator allows test payments. Conversely, a test event offers no
-//! account that takes real money.
+//! with a public URL, or a partner on another machine, could sell it, unless the operator allows test payments.
+//! Conversely, a test event offers no account that takes real money.
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //! name the cause. The work itself stays due in its sale, so another leader finds the same failures again.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_domain::orders::PaymentTask;
@@ -11,7 +11,7 @@ use onsale_payments::account::Failure;
 use onsale_units::lock;
 use tokio::time::Instant;
 
-/// An error that may pass by itself is reported once it has recurred for this long.
+/// A possibly transient error is reported once it has recurred for this long.
 const GRACE: Duration = Duration::from_secs(60);
 /// The payment worker repeats a step at least every 16 minutes, and providers repeat a webhook after about an hour.
 const STEP_TTL: Duration = Duration::from_secs(20 * 60);
@@ -32,7 +32,7 @@ impl Work {
 
     pub(super) fn of(task: &PaymentTask) -> Work {
         match task {
-            PaymentTask::Ask { .. } => Work::Payment,
+            PaymentTask::Poll { .. } => Work::Payment,
             PaymentTask::Refund { .. } => Work::Refund,
         }
     }
@@ -59,7 +59,7 @@ impl Unsettled {
     }
 
     fn record_at(&self, key: (Work, String), payment: Option<PaymentId>, failure: Option<&Failure>, now: Instant) {
-        let mut accounts = self.lock();
+        let mut accounts = lock(&self.0);
         let reason = match (key.0, failure) {
             (_, Some(Failure::Limited(_))) => return,
             // A refused refund stops, and its sale keeps the reason.
@@ -87,7 +87,7 @@ impl Unsettled {
 
     /// Returns `ACCOUNT (CAUSE)` for each account at which this work fails, and forgets what has not recurred.
     pub fn causes(&self, work: Work, now: Instant) -> Vec<String> {
-        let mut accounts = self.lock();
+        let mut accounts = lock(&self.0);
         accounts.retain(|(work, _), entries| {
             let ttl = if *work == Work::Webhook { WEBHOOK_TTL } else { STEP_TTL };
             entries.retain(|it| now < it.last + ttl);
@@ -98,10 +98,6 @@ impl Unsettled {
             let cause = entries.iter().find_map(|it| it.cause.as_ref())?;
             Some(format!("{account} ({cause})"))
         }))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Accounts> {
-        lock(&self.0)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Counts an account's webhooks, and warns of rejected ones. Sales work without webhooks, which hides a wrong secret.
 
 use std::fmt::Display;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_units::lock;
@@ -44,7 +44,7 @@ pub(super) struct Misaddressed(Mutex<Webhooks>);
 
 impl Misaddressed {
     pub(super) fn note(&self, name: &str) {
-        if self.lock().reject() {
+        if lock(&self.0).reject() {
             tracing::warn!(
                 provider = String::from_iter(name.chars().take(64)),
                 "a payment webhook was rejected, because its address names no usable account. Correct the \
@@ -55,25 +55,21 @@ impl Misaddressed {
 
     /// Returns the count since the last call.
     pub(super) fn take(&self) -> u64 {
-        std::mem::take(&mut self.lock().counts.rejected)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Webhooks> {
-        lock(&self.0)
+        std::mem::take(&mut lock(&self.0).counts.rejected)
     }
 }
 
 impl Provider {
     pub fn webhooks(&self) -> WebhookCounts {
-        self.lock_webhooks().counts
+        lock(&self.webhooks).counts
     }
 
     pub fn note_accepted_webhook(&self) {
-        self.lock_webhooks().counts.accepted += 1;
+        lock(&self.webhooks).counts.accepted += 1;
     }
 
     pub fn note_rejected_webhook(&self, reason: &dyn Display) {
-        let mut webhooks = self.lock_webhooks();
+        let mut webhooks = lock(&self.webhooks);
         if webhooks.reject() {
             let WebhookCounts { accepted, rejected } = webhooks.counts;
             tracing::warn!(
@@ -86,13 +82,9 @@ impl Provider {
 
     /// Returns the counts since the last call.
     pub(super) fn take_webhooks(&self) -> WebhookCounts {
-        let mut webhooks = self.lock_webhooks();
+        let mut webhooks = lock(&self.webhooks);
         let now = webhooks.counts;
         let before = std::mem::replace(&mut webhooks.exported, now);
         WebhookCounts { accepted: now.accepted - before.accepted, rejected: now.rejected - before.rejected }
-    }
-
-    fn lock_webhooks(&self) -> MutexGuard<'_, Webhooks> {
-        lock(&self.webhooks)
     }
 }

@@ -4,7 +4,7 @@
 use std::cell::Cell;
 use std::sync::Arc;
 use std::thread::sleep;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use onsale_auth::trust::Trust;
 use onsale_payments::account::Failure;
@@ -145,7 +145,6 @@ impl Transport for Https {
     }
 
     fn now_s(&self) -> u64 {
-        let since = SystemTime::now().duration_since(UNIX_EPOCH);
-        since.map_or(0, |since| since.as_secs())
+        UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs())
     }
 }

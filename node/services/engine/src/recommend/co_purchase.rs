@@ -61,8 +61,7 @@ impl Recommender for CoPurchases {
             .filter(|(ratio, _)| *ratio >= RATIO_MIN)
             .collect();
         ranked.sort_by(|a, b| b.0.total_cmp(&a.0).then(a.1.event.cmp(&b.1.event)));
-        let ranked = ranked.into_iter().take(limit);
-        ranked.map(|(_, recommendation)| recommendation).collect()
+        ranked.into_iter().take(limit).map(|(_, recommendation)| recommendation).collect()
     }
 }
 

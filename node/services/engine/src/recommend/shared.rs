@@ -24,11 +24,7 @@ impl AlsoBought {
     pub fn new(index: Index) -> AlsoBought {
         AlsoBought {
             index,
-            recommendations: Recommendations {
-                // Retrain often while there are few orders.
-                is_eager: true,
-                ..Recommendations::default()
-            },
+            recommendations: Recommendations { is_eager: true, ..Recommendations::default() },
             permits: Arc::new(Semaphore::new(WAITING_MAX)),
         }
     }

@@ -60,7 +60,6 @@ impl ClusterRouter {
         }
     }
 
-    /// Sets the master key file, with which personal data is encrypted.
     pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> ClusterRouter {
         ClusterRouter { master, ..self }
     }
@@ -104,7 +103,7 @@ impl ClusterRouter {
         })
     }
 
-    /// Returns the local replica, unless the map has the sale in another group because one of the two lags a move.
+    /// Returns the local replica, unless it and the map disagree on the sale's group, as they may during a move.
     pub fn assigned_replica(&self, sale: SaleId) -> Option<SaleHandle> {
         self.assigned_actor(sale).filter(|_| !sale.is_organiser())
     }
@@ -128,9 +127,12 @@ impl ClusterRouter {
 
     /// Returns whether the sale's ID is reserved, but its creation has not finished.
     fn is_unfinished(&self, sale: SaleId) -> bool {
-        let map = self.map();
-        let state = map.and_then(|map| Some(map.sales.get(&sale.0)?.state));
-        state == Some(SaleState::Reserved)
+        self.map().is_some_and(|map| map.sales.get(&sale.0).is_some_and(|it| it.state == SaleState::Reserved))
+    }
+
+    /// Returns whether the cluster has removed this node, which then no longer learns of revoked keys.
+    fn is_removed(&self) -> bool {
+        self.cluster.get().is_some_and(Cluster::is_removed)
     }
 }
 
@@ -185,18 +187,15 @@ impl Router for ClusterRouter {
     }
 
     fn has_caught_up(&self, replica: &SaleHandle) -> bool {
-        let cluster = self.cluster.get();
-        cluster.is_some_and(|cluster| cluster.has_caught_up(replica.group()))
+        self.cluster.get().is_some_and(|cluster| cluster.has_caught_up(replica.group()))
     }
 
-    /// Locates the sale's leader.
     fn leader_location(&self, sale: SaleId) -> LeaderLocation {
         match self.leader(sale).filter(|_| !sale.is_organiser()) {
             Some(Leader::Here) => LeaderLocation::Here,
-            Some(Leader::There(node)) => match Directory::peer(self, node) {
-                Some(channel) => LeaderLocation::There(channel),
-                None => LeaderLocation::Nobody,
-            },
+            Some(Leader::There(node)) => {
+                Directory::peer(self, node).map_or(LeaderLocation::Nobody, LeaderLocation::There)
+            }
             Some(Leader::Nobody) | None => LeaderLocation::Nobody,
         }
     }
@@ -251,13 +250,6 @@ pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
         details: details.clone(),
         series_id: map.series_of(*sale_id),
         listing: map.listings.get(sale_id).map(|it| Arc::clone(&it.0)),
-    }
-}
-
-impl ClusterRouter {
-    /// Returns whether the cluster has removed this node, which then no longer learns of revoked keys.
-    fn is_removed(&self) -> bool {
-        self.cluster.get().is_some_and(Cluster::is_removed)
     }
 }
 

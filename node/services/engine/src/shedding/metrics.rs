@@ -37,8 +37,7 @@ impl ShedMetrics {
         )?;
         let deferred = register_int_counter_vec_with_registry!(
             "onsale_breaker_deferred_calls_total",
-            "Calls to external services that an open circuit breaker deferred, by kind of \
-             service.",
+            "Calls to external services that an open circuit breaker deferred, by kind of service.",
             &["kind"],
             registry
         )?;

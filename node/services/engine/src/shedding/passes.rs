@@ -1,7 +1,7 @@
 //! Keeps the passes of waiting rooms from expiring while this node sheds the calls that admitted visitors need.
 //!
-//! A pass is kept for as long again as the shedding has lasted, so a short spell hardly delays the expiry of unused
-//! ones. Every shedding node does this for the events that it stores, whichever node leads them.
+//! A pass is extended by as long as the shedding has lasted, so brief shedding hardly delays the expiry of unused
+//! passes. Every shedding node does this for the events that it stores, whichever node leads them.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -13,9 +13,8 @@ use onsale_actors::sale::SaleHandle;
 use onsale_actors::sales::Sales;
 use onsale_api::shedding::Class;
 use onsale_core::features::Feature;
-use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_domain::Sale;
-use onsale_domain::command::{Request, Service};
+use onsale_domain::command::Service;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Shedder;
@@ -23,7 +22,7 @@ use super::Shedder;
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// How often all events are searched for waiting rooms during shedding.
 const SEARCH_EVERY: Duration = Duration::from_secs(10);
-/// The least time for which a pass is kept. It covers several failed attempts to keep it again.
+/// The shortest extension. It covers several failed attempts to extend the pass again.
 const KEEP_MIN: Duration = Duration::from_secs(20);
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// A pass that would gain less is left until later, because each command rewrites all passes that it keeps.
@@ -36,17 +35,17 @@ pub(super) async fn keep_while_shedding(shedder: Arc<Shedder>, sales: Arc<Sales>
         sleep(CHECK_EVERY).await;
         let began = Instant::now();
         while is_shedding() {
-            let (rooms, searched) = (with_room(&sales).await, Instant::now());
+            let (rooms, searched) = (sales_with_waiting_room(&sales).await, Instant::now());
             while is_shedding() && searched.elapsed() < SEARCH_EVERY {
                 let for_ms = (began.elapsed() + KEEP_MIN).as_millis() as u64;
-                join_all(rooms.iter().map(|sale| timeout(TIMEOUT, keep(&shedder, sale, for_ms)))).await;
+                join_all(rooms.iter().map(|sale| timeout(TIMEOUT, extend_passes(&shedder, sale, for_ms)))).await;
                 sleep(CHECK_EVERY).await;
             }
         }
     }
 }
 
-async fn with_room(sales: &Sales) -> Vec<SaleHandle> {
+async fn sales_with_waiting_room(sales: &Sales) -> Vec<SaleHandle> {
     let reads = sales.in_memory().into_iter().map(|handle| async move {
         let read = handle.read(|sale| sale.room().is_some() && sale.has(Feature::KeptPasses));
         // An event that is too busy to answer may well have one.
@@ -56,7 +55,7 @@ async fn with_room(sales: &Sales) -> Vec<SaleHandle> {
     join_all(reads).await.into_iter().flatten().collect()
 }
 
-async fn keep(shedder: &Shedder, handle: &SaleHandle, for_ms: u64) {
+async fn extend_passes(shedder: &Shedder, handle: &SaleHandle, for_ms: u64) {
     let is_due = move |sale: &Sale, now_ms: u64| {
         let room = sale.room().filter(|_| sale.has(Feature::KeptPasses));
         room.is_some_and(|room| {
@@ -64,8 +63,7 @@ async fn keep(shedder: &Shedder, handle: &SaleHandle, for_ms: u64) {
             room.has_pass_to_keep(for_ms, now_ms.saturating_sub(slack_ms))
         })
     };
-    let command = Service::KeepPasses { for_ms }.into();
-    let request = Request { partner: PartnerId(0), channel: ChannelId(0), key: IdempotencyKey(0), hash: 0, command };
+    let request = crate::input::node_request(Service::KeepPasses { for_ms });
     let mut bytes = Vec::new();
     if record::encode(&request, &mut bytes).is_ok() && handle.read_now(is_due).await.unwrap_or(false) {
         // The answer does not matter, because the next check reads the passes again.

@@ -90,17 +90,17 @@ impl Watch {
         }
     }
 
-    /// Starts to record a breaker that its service has disabled here, so that other nodes and a restart respect it.
+    /// Starts to store a newly disabled circuit breaker in the map, so that other nodes and a restart respect it.
     fn record_disabled(&self) -> Option<JoinHandle<()>> {
         let (cluster, map) = (self.cluster.clone(), self.cluster.map());
         if map.log_level() < DISABLED_WEBHOOKS {
             return None;
         }
         let is_recorded = |name: &str| map.overrides.get(name).is_some_and(|it| it.is_disabled);
-        let (breaker, _) = self.breakers.all().into_iter().find(|(name, (_, it))| {
+        let (breaker, _) = self.breakers.all().into_iter().find(|(name, (_, breaker))| {
             // An operator may just have enabled it again.
-            it.apply_override(map.overrides.get(name), self.wall.confirmed_ms());
-            it.is_disabled() && !is_recorded(name)
+            breaker.apply_override(map.overrides.get(name), self.wall.confirmed_ms());
+            breaker.is_disabled() && !is_recorded(name)
         })?;
         let put = PutBrake { breaker, set_at_ms: self.wall.confirmed_ms(), is_disabled: true, ..PutBrake::default() };
         Some(tokio::spawn(async move {

@@ -1,17 +1,18 @@
-//! The timeline's lists of events. An `organiser` selects the events that have ever been theirs. Results are sorted by
-//! ID, and omit the events whose creation is unfinished.
+//! The timeline's lists of event IDs. An `organiser` selects the events that have ever been theirs, and `None` all
+//! events. Results are sorted by ID, and omit the events that are still being created.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::sync::{Arc, Weak};
 
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_map::{GroupId, SaleEntry, SaleState};
 
 use crate::archive::business::Business;
 
 pub(super) struct Finished {
     pub period_ms: RangeInclusive<u64>,
+    /// The partners that still have a balance in it.
     pub unsettled: Vec<PartnerId>,
     /// The checksum of its contacts.
     pub checksum: u64,
@@ -21,8 +22,8 @@ pub(super) struct Finished {
 
 #[derive(Default)]
 pub struct EventIndex {
-    rows: BTreeMap<u64, Row>,
-    platform: List,
+    rows: BTreeMap<SaleId, Row>,
+    all_events: List,
     organisers: BTreeMap<String, List>,
     group_sizes: BTreeMap<GroupId, usize>,
 }
@@ -38,44 +39,44 @@ struct Row {
 
 #[derive(Default)]
 struct List {
-    by_id: BTreeMap<u64, Weak<Business>>,
-    /// Each event's first time, by its last time and ID. A current event lasts from 0 to `u64::MAX`.
-    by_end: BTreeMap<(u64, u64), u64>,
-    unsettled: BTreeSet<(PartnerId, u64)>,
-    /// The organiser's present events: the real ones, and those in test mode.
-    owned: [BTreeSet<u64>; 2],
+    by_id: BTreeMap<SaleId, Weak<Business>>,
+    /// Maps `(last_ms, event ID)` to `first_ms`. A current event lasts from 0 to `u64::MAX`.
+    by_end: BTreeMap<(u64, SaleId), u64>,
+    unsettled: BTreeSet<(PartnerId, SaleId)>,
+    /// The events that the organiser owns now, indexed by `test_mode`.
+    owned: [BTreeSet<SaleId>; 2],
     checksum: u64,
 }
 
 impl EventIndex {
     /// Returns the events that are not finished.
-    pub fn current(&self, organiser: Option<&str>) -> Vec<u64> {
+    pub fn current(&self, organiser: Option<&str>) -> Vec<SaleId> {
         self.since(organiser, u64::MAX)
     }
 
-    /// Returns the current events, and the finished ones with a date or business at this time or later.
-    pub fn since(&self, organiser: Option<&str>, from_ms: u64) -> Vec<u64> {
+    /// Returns the current events, and the finished ones that take place or have business at `from_ms` or later.
+    pub fn since(&self, organiser: Option<&str>, from_ms: u64) -> Vec<SaleId> {
         self.select(organiser, from_ms, u64::MAX)
     }
 
-    /// Returns the current events, and the finished ones that may have a date or business in a period.
-    pub fn during(&self, organiser: Option<&str>, period_ms: Range<u64>) -> Vec<u64> {
+    /// Returns the current events, and the finished ones that may take place or have business in a period.
+    pub fn during(&self, organiser: Option<&str>, period_ms: Range<u64>) -> Vec<SaleId> {
         self.select(organiser, period_ms.start, period_ms.end)
     }
 
-    pub fn all(&self, organiser: Option<&str>) -> Vec<u64> {
+    pub fn all(&self, organiser: Option<&str>) -> Vec<SaleId> {
         self.list(organiser).into_iter().flat_map(|it| it.by_id.keys()).copied().collect()
     }
 
     /// Returns the finished events in which a partner has a balance.
-    pub fn unsettled(&self, organiser: Option<&str>, partner: PartnerId) -> Vec<u64> {
+    pub fn unsettled(&self, organiser: Option<&str>, partner: PartnerId) -> Vec<SaleId> {
         let list = self.list(organiser).into_iter();
-        let found = list.flat_map(|it| it.unsettled.range((partner, 0)..=(partner, u64::MAX)));
+        let found = list.flat_map(|it| it.unsettled.range((partner, SaleId(0))..=(partner, SaleId(u64::MAX))));
         found.map(|(_, id)| *id).collect()
     }
 
     /// Returns the last `count` events up to an ID, each with its summary if it is finished.
-    pub fn page(&self, organiser: Option<&str>, last: u64, count: usize) -> Vec<(u64, Option<Arc<Business>>)> {
+    pub fn page(&self, organiser: Option<&str>, last: SaleId, count: usize) -> Vec<(SaleId, Option<Arc<Business>>)> {
         let found = self.list(organiser).into_iter().flat_map(|it| it.by_id.range(..=last).rev());
         let mut page = Vec::from_iter(found.take(count).map(|(id, it)| (*id, it.upgrade())));
         page.reverse();
@@ -83,7 +84,7 @@ impl EventIndex {
     }
 
     /// Returns the `count` newest real events and test events that one organiser, or each, has now.
-    pub fn newest(&self, organiser: Option<&str>, count: usize) -> Vec<u64> {
+    pub fn newest(&self, organiser: Option<&str>, count: usize) -> Vec<SaleId> {
         let lists = self.organisers.iter().filter(|(name, _)| organiser.is_none_or(|it| it == name.as_str()));
         let owned = lists.flat_map(|(_, list)| &list.owned);
         let mut ids = Vec::from_iter(owned.flat_map(|ids| ids.iter().rev().take(count)).copied());
@@ -93,8 +94,8 @@ impl EventIndex {
 
     /// Returns the organisers that have an event now.
     pub fn organisers(&self) -> impl Iterator<Item = &str> {
-        let lists = self.organisers.iter();
-        lists.filter(|(_, list)| list.owned.iter().any(|it| !it.is_empty())).map(|(name, _)| name.as_str())
+        let owners = self.organisers.iter().filter(|(_, list)| list.owned.iter().any(|it| !it.is_empty()));
+        owners.map(|(name, _)| name.as_str())
     }
 
     /// Returns the XOR of the contacts' checksums in the finished events that an organiser has now.
@@ -108,11 +109,11 @@ impl EventIndex {
     }
 
     fn list(&self, organiser: Option<&str>) -> Option<&List> {
-        organiser.map_or(Some(&self.platform), |name| self.organisers.get(name))
+        organiser.map_or(Some(&self.all_events), |name| self.organisers.get(name))
     }
 
-    fn select(&self, organiser: Option<&str>, from_ms: u64, to_ms: u64) -> Vec<u64> {
-        let later = self.list(organiser).into_iter().flat_map(|it| it.by_end.range((from_ms, 0)..));
+    fn select(&self, organiser: Option<&str>, from_ms: u64, to_ms: u64) -> Vec<SaleId> {
+        let later = self.list(organiser).into_iter().flat_map(|it| it.by_end.range((from_ms, SaleId(0))..));
         let mut ids = Vec::from_iter(later.filter(|(_, first_ms)| **first_ms <= to_ms).map(|((_, id), _)| *id));
         ids.sort_unstable();
         ids
@@ -126,7 +127,7 @@ impl EventIndex {
             business: Weak::new(),
         });
         let [starts_ms, ends_ms] = [entry.starts_at_ms, entry.details.ends_at_ms].map(|it| it.max(0) as u64);
-        let (id, first_ms) = (entry.sale_id, starts_ms.min(*period_ms.start()));
+        let (id, first_ms) = (SaleId(entry.sale_id), starts_ms.min(*period_ms.start()));
         let past = entry.details.past.iter().map(|it| &it.organiser);
         let row = Row {
             group: entry.group,
@@ -141,7 +142,7 @@ impl EventIndex {
             list.unsettled.extend(row.unsettled.iter().map(|it| (*it, id)));
         };
         if entry.state != SaleState::Reserved {
-            add(&mut self.platform);
+            add(&mut self.all_events);
             for name in &row.organisers {
                 let list = self.organisers.entry(name.clone()).or_default();
                 add(list);
@@ -154,7 +155,7 @@ impl EventIndex {
         self.rows.insert(id, row);
     }
 
-    pub(super) fn remove(&mut self, id: u64) {
+    pub(super) fn remove(&mut self, id: SaleId) {
         let Some(row) = self.rows.remove(&id) else {
             return;
         };
@@ -171,7 +172,7 @@ impl EventIndex {
                 }
             }
         };
-        remove(&mut self.platform);
+        remove(&mut self.all_events);
         for name in &row.organisers {
             if let Some(list) = self.organisers.get_mut(name) {
                 remove(list);
@@ -209,14 +210,14 @@ mod tests {
             for (entry, finished) in (2_000 - past..2_002).map(event) {
                 index.insert(&entry, (entry.sale_id < 2_000).then_some(finished));
             }
-            assert_eq!(index.current(None), [2_000, 2_001]);
-            assert_eq!(index.since(Some("Opera"), 199_800), [1_998, 2_000]);
-            assert_eq!(index.during(None, 199_000..199_001), [1_990, 1_991, 2_000, 2_001]);
-            assert_eq!(index.unsettled(None, PartnerId(7)), [1_950]);
+            assert_eq!(index.current(None), [2_000, 2_001].map(SaleId));
+            assert_eq!(index.since(Some("Opera"), 199_800), [1_998, 2_000].map(SaleId));
+            assert_eq!(index.during(None, 199_000..199_001), [1_990, 1_991, 2_000, 2_001].map(SaleId));
+            assert_eq!(index.unsettled(None, PartnerId(7)), [SaleId(1_950)]);
             assert!(index.unsettled(Some("Circus"), PartnerId(7)).is_empty());
-            assert_eq!(index.newest(None, 1), [2_000, 2_001]);
-            let page = index.page(Some("Circus"), 1_990, 2);
-            assert_eq!(Vec::from_iter(page.iter().map(|it| it.0)), [1_987, 1_989]);
+            assert_eq!(index.newest(None, 1), [2_000, 2_001].map(SaleId));
+            let page = index.page(Some("Circus"), SaleId(1_990), 2);
+            assert_eq!(Vec::from_iter(page.iter().map(|it| it.0)), [1_987, 1_989].map(SaleId));
             assert_eq!(index.group_size(1) as u64, past + 2);
         }
     }
@@ -226,12 +227,12 @@ mod tests {
         let (mut index, (mut entry, finished)) = (EventIndex::default(), event(1_950));
         entry.details.past.push(PastPeriod { organiser: "Circus".into(), ..PastPeriod::default() });
         index.insert(&entry, Some(finished));
-        assert_eq!(index.since(Some("Circus"), 0), [1_950]);
+        assert_eq!(index.since(Some("Circus"), 0), [SaleId(1_950)]);
         let checksums = ["Opera", "Circus"].map(|name| index.finished_checksum(name));
         assert_eq!(checksums, [1_950, 0]);
         assert!(index.newest(Some("Circus"), 1).is_empty());
         assert_eq!(Vec::from_iter(index.organisers()), ["Opera"]);
-        index.remove(1_950);
+        index.remove(SaleId(1_950));
         assert!(index.organisers.is_empty() && index.since(None, 0).is_empty());
         assert!(index.unsettled(None, PartnerId(7)).is_empty());
         assert_eq!(index.group_size(1), 0);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TraceConfig {
-    /// The fraction of calls to sample, from 0 to 1, in addition to those whose caller requests a trace.
+    /// The fraction of calls and background work to sample, from 0 to 1, besides calls that request a trace.
     pub ratio: f64,
     /// The maximum number of calls and messages traced per second, across all callers.
     pub calls_per_s: u32,

@@ -82,11 +82,7 @@ pub(super) fn remote(context: &Context) -> opentelemetry::Context {
 
 /// Encodes a context for `onsale.cluster.v1.ForwardBatch.trace`.
 pub fn pack(context: &Context) -> Bytes {
-    let mut packed = Vec::with_capacity(TRACE_ID_LEN + SPAN_ID_LEN + context.state.len());
-    packed.extend_from_slice(&context.trace_id.to_be_bytes());
-    packed.extend_from_slice(&context.span_id.to_be_bytes());
-    packed.extend_from_slice(context.state.as_bytes());
-    packed.into()
+    [&context.trace_id.to_be_bytes()[..], &context.span_id.to_be_bytes(), context.state.as_bytes()].concat().into()
 }
 
 pub fn unpack(packed: &[u8]) -> Option<Context> {

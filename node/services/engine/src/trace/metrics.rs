@@ -4,10 +4,10 @@ use prometheus::{IntCounter, Registry, register_int_counter_vec_with_registry, r
 
 #[derive(Clone, Debug)]
 pub struct TraceMetrics {
-    requested: IntCounter,
-    sampled: IntCounter,
-    forwarded: IntCounter,
-    over_limit: IntCounter,
+    pub(super) requested: IntCounter,
+    pub(super) sampled: IntCounter,
+    pub(super) forwarded: IntCounter,
+    pub(super) over_limit: IntCounter,
     exported: IntCounter,
     dropped: IntCounter,
 }
@@ -23,8 +23,7 @@ impl TraceMetrics {
         )?;
         let spans = register_int_counter_vec_with_registry!(
             "onsale_trace_spans_total",
-            "Spans of traced calls, by outcome: exported, or dropped because the collector \
-             was slow or unreachable.",
+            "Spans of traced calls, by outcome: exported, or dropped because the collector was slow or unreachable.",
             &["fate"],
             registry
         )?;
@@ -40,22 +39,6 @@ impl TraceMetrics {
             exported: spans.with_label_values(&["told"]),
             dropped: spans.with_label_values(&["dropped"]),
         })
-    }
-
-    pub(super) fn observe_started(&self, is_requested: bool) {
-        if is_requested {
-            self.requested.inc();
-        } else {
-            self.sampled.inc();
-        }
-    }
-
-    pub(super) fn observe_forwarded(&self) {
-        self.forwarded.inc();
-    }
-
-    pub(super) fn observe_over_limit(&self) {
-        self.over_limit.inc();
     }
 
     pub fn observe_exported(&self, spans: usize) {

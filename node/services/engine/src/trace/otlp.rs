@@ -20,10 +20,8 @@ use tonic::transport::{Channel, Endpoint};
 
 use super::{Sink, TraceMetrics, TracePart};
 
-/// The capacity of the queue, in spans.
-const QUEUE: usize = 16_384;
-/// The maximum number of spans in one request.
-const BATCH: usize = 2048;
+const QUEUED_SPANS_MAX: usize = 16_384;
+const BATCH_SPANS_MAX: usize = 2048;
 /// How long a batch waits to fill.
 const LINGER: Duration = Duration::from_millis(500);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -57,7 +55,9 @@ impl Collector {
             metrics,
             is_down: AtomicBool::new(false),
         };
-        let config = BatchConfigBuilder::default().with_max_queue_size(QUEUE).with_max_export_batch_size(BATCH);
+        let config = BatchConfigBuilder::default()
+            .with_max_queue_size(QUEUED_SPANS_MAX)
+            .with_max_export_batch_size(BATCH_SPANS_MAX);
         let batches = BatchSpanProcessor::new(exporter, config.with_scheduled_delay(LINGER).build());
         Ok(Collector { batches: Arc::new(batches), queued })
     }
@@ -66,7 +66,7 @@ impl Collector {
 impl Sink for Collector {
     fn export(&self, part: TracePart, metrics: &TraceMetrics) {
         let count = part.spans.len();
-        let reserve = |queued| Some(queued + count).filter(|queued| *queued <= QUEUE);
+        let reserve = |queued| Some(queued + count).filter(|queued| *queued <= QUEUED_SPANS_MAX);
         match self.queued.try_update(Ordering::Relaxed, Ordering::Relaxed, reserve) {
             Ok(_) => part.spans.into_iter().for_each(|span| self.batches.on_end(span)),
             Err(_) => metrics.observe_dropped(count),

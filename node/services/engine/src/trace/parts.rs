@@ -50,10 +50,10 @@ pub(super) struct Output {
 #[derive(Clone)]
 pub(super) struct Parts {
     pub output: Arc<Output>,
-    open_spans: Arc<Mutex<HashMap<SpanId, Place>>>,
+    open_spans: Arc<Mutex<HashMap<SpanId, OpenSpan>>>,
 }
 
-struct Place {
+struct OpenSpan {
     part: Arc<OpenPart>,
     /// The sequence numbers of the span's ancestors below the first span, and its own.
     path: Vec<usize>,
@@ -74,8 +74,8 @@ impl Parts {
 
     /// Discards an open span and the rest of its part.
     pub fn discard(&self, span: SpanId) {
-        if let Some(place) = lock(&self.open_spans).get(&span) {
-            place.part.is_discarded.store(true, Ordering::Relaxed);
+        if let Some(open_span) = lock(&self.open_spans).get(&span) {
+            open_span.part.is_discarded.store(true, Ordering::Relaxed);
         }
     }
 }
@@ -85,22 +85,22 @@ impl SpanProcessor for Parts {
         let parent = context.span();
         let parent = parent.span_context();
         let mut open_spans = lock(&self.open_spans);
-        let place = match open_spans.get(&parent.span_id()).filter(|_| !parent.is_remote()) {
-            Some(Place { part, path }) => {
+        let open_span = match open_spans.get(&parent.span_id()).filter(|_| !parent.is_remote()) {
+            Some(OpenSpan { part, path }) => {
                 let number = part.children.fetch_add(1, Ordering::Relaxed);
-                Place { part: Arc::clone(part), path: [path.as_slice(), &[number]].concat() }
+                OpenSpan { part: Arc::clone(part), path: [path.as_slice(), &[number]].concat() }
             }
             None => {
                 let output = Arc::clone(&self.output);
                 let part = OpenPart { output, children: 0.into(), is_discarded: false.into(), ended: Mutex::default() };
-                Place { part: Arc::new(part), path: Vec::new() }
+                OpenSpan { part: Arc::new(part), path: Vec::new() }
             }
         };
-        open_spans.insert(span.span_context().span_id(), place);
+        open_spans.insert(span.span_context().span_id(), open_span);
     }
 
     fn on_end(&self, mut span: SpanData) {
-        let Some(Place { part, path }) = lock(&self.open_spans).remove(&span.span_context.span_id()) else { return };
+        let Some(OpenSpan { part, path }) = lock(&self.open_spans).remove(&span.span_context.span_id()) else { return };
         if path.last().is_some_and(|number| *number >= SPANS_MAX) {
             return self.output.metrics.observe_dropped(1);
         }
@@ -134,7 +134,7 @@ impl Drop for OpenPart {
             return;
         }
         let mut ended = std::mem::take(&mut *lock(&self.ended));
-        ended.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+        ended.sort_unstable_by(|(path, _), (other, _)| path.cmp(other));
         let Output { node_id, sink, metrics } = &*self.output;
         let part = TracePart { node_id: *node_id, spans: ended.into_iter().map(|(_, span)| span).collect() };
         match sink.get() {

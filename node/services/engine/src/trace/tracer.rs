@@ -25,11 +25,10 @@ use super::random::Random;
 use super::{Sink, TraceMetrics, context};
 use crate::throttle::Throttle;
 
+/// The sampling settings of [`super::TraceConfig`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
-    /// The fraction of calls to sample, from 0 to 1.
     pub ratio: f64,
-    /// The maximum number of calls and messages traced per second.
     pub calls_per_s: u32,
 }
 
@@ -166,7 +165,7 @@ impl Tracer {
     }
 
     /// Returns the context for a stream's messages, if its opening headers request tracing.
-    pub fn asked<'a>(&self, parent: Option<&str>, state: impl FnOnce() -> Option<&'a str>) -> Option<Context> {
+    pub fn stream_context<'a>(&self, parent: Option<&str>, state: impl FnOnce() -> Option<&'a str>) -> Option<Context> {
         let parent = parent.and_then(context::read)?;
         parent.is_sampled.then(|| parent.context(state()))
     }
@@ -181,10 +180,11 @@ impl Tracer {
 
     fn start(&self, name: &'static str, is_requested: bool, parent: Option<&Context>) -> Option<Arc<CallSpan>> {
         if lock(&self.inner.calls).try_acquire(self.inner.calls_per_s, Instant::now()).is_none() {
-            self.metrics().observe_over_limit();
+            self.metrics().over_limit.inc();
             return None;
         }
-        self.metrics().observe_started(is_requested);
+        let started = if is_requested { &self.metrics().requested } else { &self.metrics().sampled };
+        started.inc();
         Some(CallSpan::begin(self, name, &parent.map(context::remote).unwrap_or_default()))
     }
 
@@ -221,6 +221,8 @@ impl Tracer {
 
 #[cfg(test)]
 mod tests {
+    use onsale_core::ids::SaleId;
+
     use super::*;
     use crate::trace::testing::{NOW_MS, tracer};
 
@@ -283,7 +285,7 @@ mod tests {
     async fn attempts_traced_per_message_are_bounded() {
         let (tracer, sink) = tracer(1.0, 100);
         let call = tracer.message("session_message", None).unwrap();
-        let legs = (0..1000).filter_map(|event| call.start_attempt(event, 1, 0));
+        let legs = (0..1000).filter_map(|event| call.start_attempt(SaleId(event), 1, 0));
         assert_eq!(legs.count(), 16, "this also bounds other nodes' spans");
         drop(call);
         assert!(sink.parts()[0].spans.len() <= 65);
@@ -292,8 +294,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_stream_that_asks_has_its_messages_traced() {
         let (tracer, _) = tracer(0.0, 100);
-        assert!(tracer.asked(Some(UNSAMPLED), || None).is_none());
-        let parent = tracer.asked(Some(SAMPLED), || None);
+        assert!(tracer.stream_context(Some(UNSAMPLED), || None).is_none());
+        let parent = tracer.stream_context(Some(SAMPLED), || None);
         assert!(tracer.message("session_message", parent.as_ref()).is_some());
         assert!(tracer.message("session_message", None).is_none());
     }

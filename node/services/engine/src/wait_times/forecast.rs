@@ -25,13 +25,13 @@ pub struct AdmissionRate {
 impl AdmissionRate {
     /// Returns the expected and pessimistic times to admit `ahead` visitors, or `None` if the rate is zero.
     pub fn wait_ms(self, ahead: u32) -> Option<(u64, u64)> {
-        let wait = |per_s: f64| Some((f64::from(ahead) / per_s * 1000.0) as u64);
+        let wait = |per_s: f64| (f64::from(ahead) / per_s * 1000.0) as u64;
         if self.mean <= 0.0 {
             return None;
         }
-        let mean = wait(self.mean)?;
+        let mean = wait(self.mean);
         // If admission stopped for a whole interval, assume twice the expected wait.
-        let slow = if self.slow > 0.0 { wait(self.slow)? } else { mean * 2 };
+        let slow = if self.slow > 0.0 { wait(self.slow) } else { mean * 2 };
         Some((mean, slow.max(mean)))
     }
 }
@@ -46,7 +46,7 @@ struct Samples(VecDeque<(Instant, u64)>);
 
 impl Forecasts {
     /// Records the total number of admissions so far, and returns the admission rate.
-    pub(crate) fn look(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
+    pub(crate) fn record(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
         let mut sales = lock(&self.0);
         let samples = sales.entry(sale).or_default();
         samples.push(now, admitted);
@@ -96,9 +96,9 @@ impl Samples {
     }
 }
 
-fn per_s(from: &(Instant, u64), to: &(Instant, u64)) -> Option<f64> {
-    let elapsed = to.0.duration_since(from.0).as_secs_f64();
-    (elapsed > 0.0).then(|| to.1.saturating_sub(from.1) as f64 / elapsed)
+fn per_s(&(from, admitted_before): &(Instant, u64), &(to, admitted): &(Instant, u64)) -> Option<f64> {
+    let elapsed = to.duration_since(from).as_secs_f64();
+    (elapsed > 0.0).then(|| admitted.saturating_sub(admitted_before) as f64 / elapsed)
 }
 
 #[cfg(test)]
@@ -110,13 +110,13 @@ mod tests {
         let forecasts = Forecasts::default();
         let (sale, start) = (SaleId(1), Instant::now());
         let at = |second| start + Duration::from_secs(second);
-        assert_eq!(forecasts.look(sale, at(0), 0), None, "only one sample");
+        assert_eq!(forecasts.record(sale, at(0), 0), None, "only one sample");
         let mut rate = None;
         let mut admitted = 0;
         for second in 1..=300 {
             // 20 a second, 5 in the last ten seconds.
             admitted += if second > 290 { 5 } else { 20 };
-            rate = forecasts.look(sale, at(second), admitted);
+            rate = forecasts.record(sale, at(second), admitted);
         }
         let rate = rate.unwrap();
         // The mean over the last minute is (50 × 20 + 10 × 5) / 60 = 17.5.
@@ -131,8 +131,8 @@ mod tests {
     fn wait_is_unknown_without_admissions() {
         let forecasts = Forecasts::default();
         let now = Instant::now();
-        forecasts.look(SaleId(1), now, 7);
-        let rate = forecasts.look(SaleId(1), now + Duration::from_secs(9), 7);
+        forecasts.record(SaleId(1), now, 7);
+        let rate = forecasts.record(SaleId(1), now + Duration::from_secs(9), 7);
         assert_eq!(rate.unwrap().wait_ms(1), None);
     }
 }

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, Opts, Registry};
+use prometheus::{
+    Histogram, IntCounter, Registry, register_histogram_with_registry, register_int_counter_vec_with_registry,
+    register_int_counter_with_registry,
+};
 
-/// The buckets of the absolute error.
-const ERROR_SECONDS: [f64; 7] = [1.0, 5.0, 15.0, 60.0, 300.0, 900.0, 3600.0];
+const ERROR_BUCKETS_S: [f64; 7] = [1.0, 5.0, 15.0, 60.0, 300.0, 900.0, 3600.0];
 /// The buckets of actual over quoted wait. A ratio from 0.8 to 1.25 counts as accurate.
 const RATIOS: [f64; 6] = [0.5, 0.8, 1.0, 1.25, 2.0, 4.0];
-
-const OUTCOMES: [&str; 3] = ["let_in", "left", "in_vain"];
 
 pub struct WaitMetrics {
     error_seconds: Histogram,
@@ -23,43 +23,34 @@ pub struct WaitMetrics {
 impl WaitMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<WaitMetrics> {
         let histogram = |name: &str, help: &str, buckets: &[f64]| {
-            let options = HistogramOpts::new(name, help).buckets(buckets.to_vec());
-            let histogram = Histogram::with_opts(options)?;
-            registry.register(Box::new(histogram.clone()))?;
-            prometheus::Result::Ok(histogram)
+            register_histogram_with_registry!(name, help, buckets.to_vec(), registry)
         };
-        let beyond_p90 = IntCounter::new(
+        let beyond_p90 = register_int_counter_with_registry!(
             "onsale_queue_waits_beyond_p90_total",
             "Visitors admitted later than the 90th-percentile wait that was quoted to them.",
+            registry
         )?;
-        registry.register(Box::new(beyond_p90.clone()))?;
-        let ended = IntCounterVec::new(
-            Opts::new(
-                "onsale_queue_waits_followed_total",
-                "Visitors whose quoted wait was compared with their actual wait, by \
-                 outcome.",
-            ),
+        let ended = register_int_counter_vec_with_registry!(
+            "onsale_queue_waits_followed_total",
+            "Visitors whose quoted wait was compared with their actual wait, by outcome.",
             &["fate"],
+            registry
         )?;
-        registry.register(Box::new(ended.clone()))?;
-        let [admitted, left, never_admitted] = OUTCOMES.map(|it| ended.with_label_values(&[it]));
         Ok(WaitMetrics {
             error_seconds: histogram(
                 "onsale_queue_wait_error_seconds",
-                "Absolute difference between a visitor's quoted and actual wait, in \
-                 seconds.",
-                &ERROR_SECONDS,
+                "Absolute difference between a visitor's quoted and actual wait, in seconds.",
+                &ERROR_BUCKETS_S,
             )?,
             ratio: histogram(
                 "onsale_queue_wait_ratio",
-                "Actual wait divided by the quoted wait. Above 1, the visitor waited longer \
-                 than quoted.",
+                "Actual wait divided by the quoted wait. Above 1, the visitor waited longer than quoted.",
                 &RATIOS,
             )?,
             beyond_p90,
-            admitted,
-            left,
-            never_admitted,
+            admitted: ended.with_label_values(&["let_in"]),
+            left: ended.with_label_values(&["left"]),
+            never_admitted: ended.with_label_values(&["in_vain"]),
         })
     }
 

@@ -67,7 +67,7 @@ impl Fixture {
     }
 
     fn tracked_count(&self) -> usize {
-        let tracked = self.waits.lock();
+        let tracked = lock(&self.waits.tracked);
         let sum: usize = tracked.sales.values().map(|it| it.quotes.len()).sum();
         assert_eq!(sum, tracked.total);
         sum

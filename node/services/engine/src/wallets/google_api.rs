@@ -15,7 +15,7 @@ use ureq::{Agent, RequestBuilder};
 const DEFAULT_URL: &str = "https://walletobjects.googleapis.com";
 const CALLS_MAX: usize = 16;
 /// Google's access tokens last an hour.
-const TOKEN_USE_S: u64 = 1800;
+const TOKEN_REUSE_S: u64 = 1800;
 const CONFLICT: u16 = 409;
 
 pub struct GoogleApi {
@@ -85,7 +85,7 @@ impl GoogleApi {
         ensure!(response.status().is_success(), "the token request failed with HTTP {}", response.status());
         let body: Value = response.body_mut().read_json()?;
         let token = body["access_token"].as_str().context("the response has no access token")?;
-        *cached() = (token.into(), now_s + TOKEN_USE_S);
+        *cached() = (token.into(), now_s + TOKEN_REUSE_S);
         Ok(token.into())
     }
 }

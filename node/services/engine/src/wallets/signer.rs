@@ -35,7 +35,6 @@ struct Program {
     timeout: Duration,
 }
 
-/// The reason why there is no signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignError {
     Busy,

@@ -23,18 +23,18 @@ use crate::account::{Account, AccountError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const BACKOFF_MAX: Duration = Duration::from_secs(300);
-/// How often a position is stored that only other partners' sales have moved.
+/// How often the position is stored while the pages contain no entries for this partner.
 const IDLE_SAVE_INTERVAL: Duration = Duration::from_secs(600);
 /// A new leader repeats at most one page.
 const PAGE_ENTRIES: u32 = 200;
 const ANSWERED_MAX: usize = 2_000;
-/// An event's clock may be behind the one that dated a new webhook, whose first entries must not count as its past.
+/// Allows for an event's clock being behind the one that timestamped a new webhook, so that no entry is skipped.
 const CLOCK_MARGIN_MS: u64 = 3_000;
 
 /// Returns whether an entry is known to be from before the webhook.
 fn predates(entry: &FeedEntry, progress: &WebhookProgress) -> bool {
     let margin_ms = if progress.is_established { 0 } else { CLOCK_MARGIN_MS };
-    (1..progress.since_ms.saturating_sub(margin_ms)).contains(&entry.at_ms)
+    entry.at_ms != 0 && entry.at_ms < progress.since_ms.saturating_sub(margin_ms)
 }
 
 pub(super) async fn run(node: Arc<Webhooks>) {
@@ -54,7 +54,7 @@ pub(super) async fn run(node: Arc<Webhooks>) {
 impl Webhooks {
     /// Returns a webhook if this node has to deliver it.
     fn deliverable(&self, id: &str) -> Option<Arc<PartnerWebhook>> {
-        // The feed of a history that was replaced may announce orders that no longer exist.
+        // The feed of a cluster that was replaced may announce orders that no longer exist.
         let leads =
             self.cluster.leader(ROOT_GROUP) == Some(self.cluster.node_id()) && self.cluster.sales_stop().is_none();
         let map = self.cluster.map();
@@ -129,6 +129,7 @@ impl Sender {
         loop {
             self.webhook = self.latest()?;
             let is_past_margin = self.node.now_ms() > self.progress.since_ms + CLOCK_MARGIN_MS;
+            // Send the due retries, then the next page. `self` moves to the sending thread and back.
             let retried;
             (self, retried) = self.retry().await?;
             let mut result = match retried {
@@ -145,6 +146,8 @@ impl Sender {
                 }
                 other => (self, other),
             };
+
+            // Store the progress if it has changed.
             let has_entries = result.as_ref().is_ok_and(|page| !page.entries.is_empty());
             self.progress.is_established |=
                 self.progress.since_ms > 0 && is_past_margin && result.as_ref().is_ok_and(|page| page.caught_up);
@@ -283,7 +286,7 @@ impl Sender {
             self.retries.accept(&mut self.progress, &entry.id);
             return Ok(());
         };
-        let is_own_fault = error.is_rejection() || matches!(error, DeliveryError::Refused(_));
+        let is_entry_refused = error.is_rejection() || matches!(error, DeliveryError::Refused(_));
         let can_retry = Feature::RetriedWebhooks.is_active_at(self.node.router.log_level());
         let refused = RefusedEntry {
             entry_id: entry.id.clone(),
@@ -293,7 +296,7 @@ impl Sender {
             error: error.reason(),
             retry_from: can_retry.then(|| self.progress.position.clone()),
         };
-        if is_own_fault && self.retries.reject(&mut self.progress, refused) { Ok(()) } else { Err(error.into()) }
+        if is_entry_refused && self.retries.reject(&mut self.progress, refused) { Ok(()) } else { Err(error.into()) }
     }
 
     fn endpoint(&mut self) -> Result<&Endpoint, String> {

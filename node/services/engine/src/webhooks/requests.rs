@@ -58,6 +58,7 @@ impl Requests {
     /// Admits a request, and brings this node's map up to date, because the previous one may have gone to another node.
     pub async fn begin(node: Arc<Webhooks>, caller: Caller) -> Result<Requests> {
         node.request_limit.check(caller.partner, 1).map_err(WebhookError::OverLimit)?;
+        // An empty change serves as a read barrier.
         let map = node.cluster.change_map(Change::ExtendTrail(Default::default())).await;
         let map = map.map_err(|_| WebhookError::Failed(FailureReason::NoLeader))?;
         let key = map.keys.get(caller.key_id()).filter(|_| node.auth.still_valid(&caller));
@@ -106,19 +107,18 @@ impl Requests {
     pub async fn update(&self, request: pb::UpdateWebhookRequest) -> Result<pb::UpdateWebhookResponse> {
         let mut webhook = self.find(&request.webhook_id)?;
         let (url, kinds) = (request.url.trim(), kinds(request.kinds)?);
-        match (request.all_kinds, kinds.is_empty()) {
-            (true, false) => {
-                return Err(WebhookError::Invalid("kinds", "must be empty with all_kinds".into()));
-            }
-            (false, true) => {}
-            _ => webhook.kinds = kinds,
+        if request.all_kinds && !kinds.is_empty() {
+            return Err(WebhookError::Invalid("kinds", "must be empty with all_kinds".into()));
         }
-        let is_moved = !url.is_empty() && url != webhook.url;
-        if is_moved {
+        if request.all_kinds || !kinds.is_empty() {
+            webhook.kinds = kinds;
+        }
+        let has_new_url = !url.is_empty() && url != webhook.url;
+        if has_new_url {
             self.check_url(url).await?;
             webhook.url = url.to_owned();
         }
-        if is_moved || request.take_over {
+        if has_new_url || request.take_over {
             self.take_over(&mut webhook);
         } else if !self.node.cluster.map().has_key_of(&webhook) {
             return Err(WebhookError::Invalid("take_over", format!("must be set, because {KEY_ENDED}")));
@@ -195,11 +195,29 @@ impl Requests {
     }
 
     fn view(&self, webhook: &PartnerWebhook) -> pb::Webhook {
-        let mut view = view(webhook);
-        if !self.node.cluster.map().has_key_of(webhook) {
-            (view.paused, view.error) = (true, KEY_ENDED.into());
+        let progress = progress_of(webhook);
+        let has_key = self.node.cluster.map().has_key_of(webhook);
+        let failures = progress.failures.into_iter().map(|it| pb::WebhookFailure {
+            entry_id: it.entry_id,
+            event_id: it.sale_id,
+            order_id: it.order_id,
+            at_ms: it.at_ms,
+            error: it.error,
+        });
+        pb::Webhook {
+            webhook_id: webhook.id.clone(),
+            url: webhook.url.clone(),
+            kinds: webhook.kinds.clone(),
+            paused: webhook.is_paused || !has_key,
+            key_id: webhook.key_id.clone(),
+            position: progress.position,
+            delivered_at_ms: progress.delivered_at_ms,
+            error: if has_key { progress.error } else { KEY_ENDED.into() },
+            failing_since_ms: progress.failing_since_ms,
+            failure_count: progress.failure_count,
+            failures: failures.collect(),
+            previous_secret_until_ms: webhook.previous_secret_until_ms,
         }
-        view
     }
 
     fn organiser(&self) -> &str {
@@ -275,8 +293,8 @@ impl Requests {
 
     /// Checks a URL, sends it the message if there is one, and returns the error. A partner gets one thread for this.
     async fn probe(&self, url: String, secrets: Vec<String>, message: Option<Notification>) -> Result<Option<String>> {
-        let turn = Turn::take(&self.node, self.caller.partner).ok_or(BUSY)?;
-        let probe = move || match turn.open(&url, &secrets) {
+        let slot = ProbeSlot::take(&self.node, self.caller.partner).ok_or(BUSY)?;
+        let probe = move || match slot.open(&url, &secrets) {
             Ok(endpoint) => Some(endpoint.deliver(&message?).err()?.reason()),
             Err(error) => Some(error),
         };
@@ -303,22 +321,25 @@ impl Requests {
 }
 
 /// A partner's entry in `Webhooks::calling`. The thread holds it, because a request can be cancelled.
-struct Turn(Arc<Webhooks>, PartnerId);
+struct ProbeSlot {
+    node: Arc<Webhooks>,
+    partner: PartnerId,
+}
 
-impl Turn {
-    fn take(node: &Arc<Webhooks>, partner: PartnerId) -> Option<Turn> {
+impl ProbeSlot {
+    fn take(node: &Arc<Webhooks>, partner: PartnerId) -> Option<ProbeSlot> {
         let is_first = lock(&node.calling).insert(partner);
-        is_first.then(|| Turn(Arc::clone(node), partner))
+        is_first.then(|| ProbeSlot { node: Arc::clone(node), partner })
     }
 
     fn open(&self, url: &str, secrets: &[String]) -> std::result::Result<Endpoint, String> {
-        Endpoint::open(url, secrets, &self.0.allow_private)
+        Endpoint::open(url, secrets, &self.node.allow_private)
     }
 }
 
-impl Drop for Turn {
+impl Drop for ProbeSlot {
     fn drop(&mut self) {
-        lock(&self.0.calling).remove(&self.1);
+        lock(&self.node.calling).remove(&self.partner);
     }
 }
 
@@ -327,29 +348,4 @@ fn kinds(kinds: Vec<i32>) -> Result<Vec<i32>> {
         return Err(WebhookError::Invalid("kinds", "contains an unknown or unspecified kind".into()));
     }
     Ok(Vec::from_iter(set_of(kinds)))
-}
-
-fn view(webhook: &PartnerWebhook) -> pb::Webhook {
-    let progress = progress_of(webhook);
-    let failures = progress.failures.into_iter().map(|it| pb::WebhookFailure {
-        entry_id: it.entry_id,
-        event_id: it.sale_id,
-        order_id: it.order_id,
-        at_ms: it.at_ms,
-        error: it.error,
-    });
-    pb::Webhook {
-        webhook_id: webhook.id.clone(),
-        url: webhook.url.clone(),
-        kinds: webhook.kinds.clone(),
-        paused: webhook.is_paused,
-        key_id: webhook.key_id.clone(),
-        position: progress.position,
-        delivered_at_ms: progress.delivered_at_ms,
-        error: progress.error,
-        failing_since_ms: progress.failing_since_ms,
-        failure_count: progress.failure_count,
-        failures: failures.collect(),
-        previous_secret_until_ms: webhook.previous_secret_until_ms,
-    }
 }

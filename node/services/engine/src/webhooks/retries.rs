@@ -24,6 +24,7 @@ pub(super) struct Retries(BTreeMap<String, Retry>);
 struct Retry {
     due_ms: u64,
     pause_ms: u64,
+    /// The receiver has accepted another entry since it rejected this one.
     is_overtaken: bool,
     is_blamed: bool,
 }

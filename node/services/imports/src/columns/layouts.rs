@@ -29,6 +29,6 @@ static LAYOUTS: [Layout; 4] = [
 ];
 
 pub(super) fn find(headings: &BTreeMap<u32, String>) -> Option<&'static Layout> {
-    let headings = Vec::from_iter(headings.values().map(|it| fold(it)));
-    LAYOUTS.iter().find(|layout| layout.marks.iter().all(|mark| headings.iter().any(|it| it == mark)))
+    let headings = Vec::from_iter(headings.values().map(|heading| fold(heading)));
+    LAYOUTS.iter().find(|layout| layout.marks.iter().all(|mark| headings.iter().any(|heading| heading == mark)))
 }

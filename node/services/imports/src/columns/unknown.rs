@@ -24,9 +24,9 @@ const DENYING: &str = "blocked refunded cancelled canceled void voided deleted r
     gesperrt storniert erstattet testgutschein testmodus 已退款";
 const ADD_ON: &str = "addontopositionid addonto zusatzproduktzuposition";
 // The remaining lists have the beginnings of words.
-const ENDING: &str = "refunded refunds cancel void blocked banned blacklist revok delet expired declin reject returned \
-    chargeback disput fraud suspend deactiv inactiv invalid stolen waitlist unpaid sperr gesperrt storn erstatt annul anul \
-    rembours bloqu ruckgabe 退款 退票 取消 作废";
+const CANCELLATION: &str = "refunded refunds cancel void blocked banned blacklist revok delet expired declin reject \
+    returned chargeback disput fraud suspend deactiv inactiv invalid stolen waitlist unpaid sperr gesperrt storn \
+    erstatt annul anul rembours bloqu ruckgabe 退款 退票 取消 作废";
 const SPENDING: &str = "used redeem redemption spent scanned checked eingelost 已使用";
 const EXPIRY: &str = "expir valid ablauf verfall gultig 有效期";
 const COUNTING: &str = "guests tickets seats people persons personen pax party adults children kids companion attendees \
@@ -39,7 +39,7 @@ const PARTY_MAX: u32 = 12;
 
 pub(super) enum Judgement {
     Field(&'static str),
-    /// Rows with these values stop until a person decides about the column.
+    /// Rows with these values fail until the user maps the column.
     Doubt(BTreeSet<String>),
     /// It divides the rows into groups, but nothing suggests that this matters.
     Unclear,
@@ -73,6 +73,11 @@ pub(super) fn is_denying(heading: &str) -> bool {
     is_in(DENYING, &keyword(heading))
 }
 
+/// Returns whether a text is a currency code that is not also an English word or a name.
+pub(super) fn is_currency_code(text: &str) -> bool {
+    onsale_units::currency::exponent(text).is_some() && !is_in("ALL TOP CUP BOB", text)
+}
+
 impl Unknown<'_> {
     pub fn judge(&self) -> Judgement {
         let is_unrelated = self.mentions(UNRELATED) || self.kind != "members" && self.mentions("membership");
@@ -88,12 +93,12 @@ impl Unknown<'_> {
             return Judgement::Doubt(doubtful);
         }
         let varies = values.len() > 1 || self.cells.len() < self.table.rows().len();
-        let is_flag = values.iter().all(|it| yes_or_no(it).is_some());
+        let is_flag = values.iter().all(|value| yes_or_no(value).is_some());
         let could_be_status = !self.table.has("status")
             && !self.table.has("rsvp")
             && (2..=(self.cells.len() / 2).min(4)).contains(&values.len())
-            && values.iter().all(|it| it.chars().all(char::is_alphabetic));
-        let is_count = self.mentions(COUNTING) && values.iter().all(|it| it.parse::<u8>().is_ok());
+            && values.iter().all(|value| value.chars().all(char::is_alphabetic));
+        let is_count = self.mentions(COUNTING) && values.iter().all(|value| value.parse::<u8>().is_ok());
         if varies && (is_flag || is_count || could_be_status || fold(self.heading).contains("status")) {
             Judgement::Unclear
         } else {
@@ -106,19 +111,15 @@ impl Unknown<'_> {
         // Chinese has no spaces between words.
         stems
             .split(' ')
-            .any(|stem| words.iter().any(|it| it.starts_with(stem) || !stem.is_ascii() && it.contains(stem)))
+            .any(|stem| words.iter().any(|word| word.starts_with(stem) || !stem.is_ascii() && word.contains(stem)))
     }
 
     fn certain_field(&self, values: &BTreeSet<&str>) -> Option<&'static str> {
         let (keyword, has) = (keyword(self.heading), |field| self.table.has(field));
         // Under "Paid", 0 and 1 could be amounts.
-        let is_flag = values.iter().all(|it| yes_or_no(it).is_some() && (keyword != "paid" || *it != "0"));
-        let is_currency = |it: &&str| {
-            let code = it.to_uppercase();
-            onsale_units::currency::exponent(&code).is_some() && !is_in("ALL TOP CUP BOB", &code)
-                || !it.is_ascii() && is_sign(it)
-                || *it == "$"
-        };
+        let is_flag = values.iter().all(|value| yes_or_no(value).is_some() && (keyword != "paid" || *value != "0"));
+        let is_currency =
+            |text: &&str| is_currency_code(&text.to_uppercase()) || !text.is_ascii() && is_sign(text) || *text == "$";
         if is_flag && is_in(DENYING, &keyword) || is_in(ADD_ON, &keyword) {
             Some(SKIP_IF_SET)
         } else if keyword == "status" || is_flag && is_in(CONFIRMING, &keyword) {
@@ -131,7 +132,7 @@ impl Unknown<'_> {
     }
 
     fn doubtful_values(&self, values: &BTreeSet<&str>) -> BTreeSet<String> {
-        let is_ending = (self.mentions(ENDING) || words(self.heading).contains(&"refund".into()))
+        let is_cancellation = (self.mentions(CANCELLATION) || words(self.heading).contains(&"refund".into()))
             && !self.mentions("policy insurance protection deadline terms");
         let is_spending = self.mentions(SPENDING) && matches!(self.kind, "orders" | "vouchers" | "promo-codes");
         let is_expiry = self.mentions(EXPIRY) && !self.mentions("from since start ab von order payment");
@@ -140,21 +141,23 @@ impl Unknown<'_> {
         let is_valid = |text: &str| status::is_valid("orders", text) == Some(true);
         let is_status = values.len() <= 10
             && !self.mentions("note comment remark bemerkung 备注")
-            && values.iter().any(|it| it.len() > 2 && is_valid(it) && !is_in("free comp printed", &fold(it)));
+            && values
+                .iter()
+                .any(|value| value.len() > 2 && is_valid(value) && !is_in("free comp printed", &fold(value)));
         let is_past = |text: &str| {
             let parsed = ParsedDate::parse(text, &zone);
             [DateOrder::DayFirst, DateOrder::MonthFirst]
                 .into_iter()
-                .any(|order| parsed.and_then(|it| it.date(Some(order))).is_some_and(|date| date < self.today))
+                .any(|order| parsed.and_then(|parsed| parsed.date(Some(order))).is_some_and(|date| date < self.today))
         };
         let is_spent = |text: &str| {
             yes_or_no(text) == Some(true)
                 || is_set(text) && !self.has_remainders && (self.kind != "orders" || is_past(text))
         };
         // A remark such as "refunded 3 May", or one of a few words such as "anulowane".
-        let reports_ending = |text: &str| {
+        let reports_cancellation = |text: &str| {
             let first = text.split(' ').next().unwrap_or_default();
-            let has_stem = || ENDING.split(' ').any(|stem| fold(text).starts_with(stem));
+            let has_stem = || CANCELLATION.split(' ').any(|stem| fold(text).starts_with(stem));
             first.len() >= 7 && if first == text { values.len() <= 4 && has_stem() } else { status::is_warning(first) }
         };
         let is_percentage =
@@ -162,9 +165,9 @@ impl Unknown<'_> {
         let is_doubtful = |text: &&str| {
             status::is_warning(text)
                 || is_status && !is_valid(text)
-                || reports_ending(text)
+                || reports_cancellation(text)
                 || is_percentage(text)
-                || is_ending && is_set(text)
+                || is_cancellation && is_set(text)
                 || is_spending && is_spent(text)
                 || is_expiry && is_past(text)
                 || is_party && *text != "1"
@@ -174,7 +177,7 @@ impl Unknown<'_> {
 
     /// Returns whether the column could hold the number of tickets, in a file that does not otherwise give it.
     fn is_party_size(&self) -> bool {
-        let is_counted = |row: Row<'_>| ["barcode", "seat"].iter().any(|it| row.cell(it).is_some());
+        let is_counted = |row: Row<'_>| ["barcode", "seat"].iter().any(|field| row.cell(field).is_some());
         if !matches!(self.kind, "guests" | "orders" | "season-tickets")
             || self.table.has("quantity")
             || self.table.has("companions")
@@ -182,15 +185,15 @@ impl Unknown<'_> {
         {
             return false;
         }
-        let numbers = Vec::from_iter(self.cells.iter().filter_map(|it| it.parse::<u32>().ok()));
+        let numbers = Vec::from_iter(self.cells.iter().filter_map(|cell| cell.parse::<u32>().ok()));
         if self.mentions(COUNTING) {
             return !numbers.is_empty();
         }
         let is_numbering = numbers.iter().copied().eq(1..=numbers.len() as u32)
-            || words(self.heading).iter().any(|it| is_in(NUMBERING, it));
+            || words(self.heading).iter().any(|word| is_in(NUMBERING, word));
         self.kind == "guests"
             && !is_numbering
             && numbers.len() == self.cells.len()
-            && numbers.iter().max().is_some_and(|it| (2..=PARTY_MAX).contains(it))
+            && numbers.iter().max().is_some_and(|largest| (2..=PARTY_MAX).contains(largest))
     }
 }

@@ -16,7 +16,7 @@ const TYPE: &str = "type:";
 /// Finds the row's ticket type by the mapping, its ID or any of its names. An empty cell selects the first type.
 pub(super) fn ticket_type(columns: &Columns, row: &Row<'_>, prices: &PriceList) -> Result<u16, RowError> {
     let (input, types) = (cells::value(row, FIELD), &prices.list.types);
-    let chosen = columns.chosen_meaning(row, FIELD).and_then(|it| it.strip_prefix(TYPE));
+    let chosen = columns.chosen_meaning(row, FIELD).and_then(|meaning| meaning.strip_prefix(TYPE));
     let find = |is_same: &dyn Fn(&str) -> bool| {
         types.iter().position(|kind| is_same(&kind.id) || kind.names.iter().any(|(_, name)| is_same(name)))
     };
@@ -29,11 +29,9 @@ pub(super) fn ticket_type(columns: &Columns, row: &Row<'_>, prices: &PriceList) 
 
 /// Lists the row's product in the report, and returns whether a person has said that it is not a ticket.
 pub(super) fn is_no_admission(columns: &Columns, row: &Row<'_>, prices: &PriceList, report: &mut ImportReport) -> bool {
-    let Some(column) = columns.table.column(FIELD) else {
-        return false;
-    };
+    let Some(column) = columns.table.column(FIELD) else { return false };
     let is_skipped = columns.chosen_meaning(row, FIELD) == Some(SKIP);
-    let meanings = || prices.list.types.iter().map(|it| format!("{TYPE}{}", it.id));
+    let meanings = || prices.list.types.iter().map(|kind| format!("{TYPE}{}", kind.id));
     let meaning = if is_skipped {
         Some(SKIP.to_owned())
     } else {
@@ -50,9 +48,7 @@ pub(super) fn total(columns: &Columns, row: &Row<'_>, prices: &PriceList) -> Res
     let (list, currency) = (&prices.list, cells::currency(&prices.list));
     // Fees and taxes need not be multiples of the price step.
     let exact = onsale_prices::Currency { step: 1, ..currency };
-    let Some(paid) = cells::amount(row, "row_total", &exact)? else {
-        return Ok(None);
-    };
+    let Some(paid) = cells::amount(row, "row_total", &exact)? else { return Ok(None) };
     let gross = (paid - cells::amount(row, "row_fees", &exact)?.unwrap_or(0)).max(0);
     if list.taxes.included {
         return Ok(Some(gross));

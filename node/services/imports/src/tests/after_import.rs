@@ -71,7 +71,7 @@ async fn exchange_invalidates_barcode_and_later_refund_is_a_debt() {
         deal,
         payer: Payer::Partner { reference: Default::default(), most: 0 },
     };
-    theatre.apply(0, Service::MakeDeal { ask: exchange });
+    theatre.apply(0, Service::MakeDeal { params: exchange });
     let sale = theatre.sale(0);
     let old_ticket = sale.imported_ticket(barcode_key("9001")).unwrap();
     assert!(sale.ticket(old_ticket).is_err() && !sale.has_debts());
@@ -153,12 +153,13 @@ async fn voucher_of_another_performance_is_refused() {
     let theatre = Theatre::new();
     let file = "Code,Balance\nGIFT-0001,5\n";
     theatre.import(kind("vouchers"), file).await.unwrap();
-    let [first, second] = [1, 2].map(|event_id| Performance { event_id, name: "Hamlet".into(), starts_at: None });
+    let [first, second] =
+        [SaleId(1), SaleId(2)].map(|event_id| Performance { event_id, name: "Hamlet".into(), starts_at: None });
     let file = File::read(
         b"Code,Balance\nGIFT-0002,5\ngift 0001,5\n",
         serde_json::from_value(kind("vouchers")).unwrap(),
         &Mappings::default(),
-        2,
+        SaleId(2),
         vec![second],
         &Zone::find("Europe/Berlin").unwrap(),
         START_MS,

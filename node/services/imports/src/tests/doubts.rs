@@ -112,7 +112,7 @@ fn exported_order_keeps_its_places_and_its_total() {
         |1,partly returned,\"Stalls/A/1-2, Pit: 1 standing\",3,102.00,2.00,,UTC,9,K7|2,cancelled,Stalls/A/1,0,0,0,,UTC,9,K8";
     let (report, changes) = preview("orders", &[], file);
     assert_eq!((report.added, report.skipped, report.error_count), (3, 1, 0), "{report:?}");
-    let Item::Order { order } = &changes.by_event[&1][0].item else {
+    let Item::Order { order } = &changes.by_event[&SaleId(1)][0].item else {
         panic!("the first item is not an order");
     };
     assert_eq!(Vec::from_iter(order.tickets.iter().map(|it| it.price)), [3_333, 3_333, 3_334]);

@@ -8,7 +8,7 @@ use super::*;
 use crate::dates::ParsedDate;
 
 /// Returns each item with its event and the name of its person.
-fn items(theatre: &Theatre, query: Value, file: impl AsRef<[u8]>) -> Vec<(u64, Item, Option<String>)> {
+fn items(theatre: &Theatre, query: Value, file: impl AsRef<[u8]>) -> Vec<(SaleId, Item, Option<String>)> {
     let (report, changes) = theatre.preview(query, &file);
     assert!(report.errors.is_empty(), "{:?} in {}", report.errors, String::from_utf8_lossy(file.as_ref()));
     let mut items = Vec::new();
@@ -49,7 +49,7 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     let plain = "Barcode,Date,Section,Row,Seat,Price,Name\n004711,2027-03-02,Stalls,B,7,19.99,Zoë Groß\n";
     let expected = items(&theatre, kind("orders"), plain);
     // The date selects the second event.
-    assert_eq!(Vec::from_iter(expected.iter().map(|it| it.0)), [2]);
+    assert_eq!(Vec::from_iter(expected.iter().map(|it| it.0)), [SaleId(2)]);
     // In order: German in Windows-1252 with a title and a total, UTF-16 with tabs, American, Chinese with a refunded
     // row, a repeated header, and workbooks with the 1900 and 1904 date systems.
     let files: [Vec<u8>; 7] = [

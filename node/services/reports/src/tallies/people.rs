@@ -140,9 +140,8 @@ impl ReturningBuyers {
 
     /// Returns the rows after all events have been added. Buyers with the most events come first.
     pub fn into_rows(self) -> Vec<(Pseudonym, Row)> {
-        let buyers = self.buyers.into_iter();
-        let mut returning = Vec::from_iter(buyers.filter(|(_, it)| it.events > 1));
-        returning.sort_by_key(|(buyer, it)| (Reverse((it.events, it.tickets)), buyer.0));
+        let mut returning = Vec::from_iter(self.buyers.into_iter().filter(|(_, totals)| totals.events > 1));
+        returning.sort_by_key(|(buyer, totals)| (Reverse((totals.events, totals.tickets)), buyer.0));
         let rows = returning.into_iter().map(|(buyer, totals)| {
             // The prefix keeps a spreadsheet from reading the pseudonym as a number.
             let mut row = vec![Cell::Text(format!("p{:016x}", buyer.0))];
@@ -166,8 +165,7 @@ impl Tally for ReturningBuyers {
         }
         // Two shops may reuse customer numbers. If they share their buyers, one placeholder stands for all shops.
         let partner = if event.shares_buyers { PartnerId(u32::MAX) } else { order.partner };
-        let buyer = Pseudonym::of(&self.key, partner, order.buyer);
-        self.add_for(buyer, facts);
+        self.add_for(Pseudonym::of(&self.key, partner, order.buyer), facts);
     }
 
     /// Only marks the end of an event. The rows span all events, so they come from `into_rows`.

@@ -17,7 +17,7 @@ pub struct Sections(Vec<([u32; 4], Sum)>);
 
 impl Sections {
     pub fn new(counts: Vec<[u32; 4]>) -> Sections {
-        Sections(counts.into_iter().map(|it| (it, Sum::default())).collect())
+        Sections(counts.into_iter().map(|section| (section, Sum::default())).collect())
     }
 }
 
@@ -47,8 +47,7 @@ impl Tally for Sections {
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
-        let sections = event.map.sections.iter().zip(&self.0);
-        let sections = sections.filter(|(section, _)| !section.retired);
+        let sections = event.map.sections.iter().zip(&self.0).filter(|(section, _)| !section.retired);
         let rows = sections.map(|(section, &([places, held, blocked, sold], sum))| {
             vec![
                 Cell::text(&section.name),
@@ -86,19 +85,15 @@ impl Tally for Prices {
 
     fn add(&mut self, event: &EventFacts, order: &OrderFacts) {
         for ticket in &order.tickets {
-            let key = (
-                event.row_and_category(ticket.place).1,
-                order.type_of(ticket).to_owned(),
-                std::cmp::Reverse(ticket.price),
-            );
+            let (_, category) = event.row_and_category(ticket.place);
+            let key = (category, order.type_of(ticket).to_owned(), std::cmp::Reverse(ticket.price));
             self.0.entry(key).or_default().add_ticket(ticket.price);
         }
     }
 
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let rows = self.0.iter().map(|((category, kind, price), sum)| {
-            let category = event.map.categories.get(*category as usize);
-            let category = category.map_or("", |it| &it.name);
+            let category = event.map.categories.get(*category as usize).map_or("", |category| &category.name);
             let price = price.0.map_or(Cell::Empty, |price| event.money(price));
             vec![
                 Cell::text(category),

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use onsale_core::ids::SaleId;
 use onsale_core::stored::Stored as _;
 use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::MasterKeys;
@@ -31,8 +32,9 @@ impl Footprint {
             // An encoded envelope starts with the master key's ID, so try to decode one at each occurrence.
             let id = master.id().to_le_bytes();
             for envelope in match_offsets(&bytes, &id).filter_map(|at| Envelope::take(&mut &bytes[at..])) {
-                let decrypted =
-                    events.iter().find_map(|event| Some((*event, master.decrypt_person(*event, &envelope).ok()?)));
+                let decrypted = events
+                    .iter()
+                    .find_map(|event| Some((*event, master.decrypt_person(SaleId(*event), &envelope).ok()?)));
                 let Some((event, person)) = decrypted.filter(|(_, person)| person.name == name) else {
                     shared.extend(envelope.tags.words.iter().map(|tag| tag.to_bytes()));
                     continue;

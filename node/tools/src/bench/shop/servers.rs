@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 
 use super::http::{Connection, Response};
+use crate::bench::cores;
 use crate::local::process::Process;
 use crate::local::{LocalCluster, READY_WITHIN, ports, secret};
 
@@ -15,10 +16,6 @@ pub struct Server {
     pub address: String,
     processes: Vec<Process>,
     directory: tempfile::TempDir,
-}
-
-pub fn cores() -> usize {
-    std::thread::available_parallelism().map_or(1, usize::from)
 }
 
 impl Server {
@@ -39,7 +36,7 @@ impl Server {
         Ok((server, metrics))
     }
 
-    /// Starts one nginx process per core, which serve this response at `path`. Returns `None` if nginx is not installed.
+    /// Starts one nginx per core to serve this response at `path`. Returns `None` if nginx is not installed.
     pub(crate) async fn nginx(path: &str, response: &Response<'_>) -> anyhow::Result<Option<Server>> {
         let search = std::env::var_os("PATH").unwrap_or_default();
         let directories = std::env::split_paths(&search).chain([PathBuf::from("/usr/sbin")]);

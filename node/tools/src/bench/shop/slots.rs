@@ -7,7 +7,8 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::servers::Server;
-use crate::bench::Args;
+use crate::bench::setup::test_event;
+use crate::bench::{Args, Output};
 use crate::load::http::{self, Connection};
 use crate::local::LocalCluster;
 use crate::local::api::{self, Api, NewEvent, time_in};
@@ -22,9 +23,8 @@ const PAUSE: Duration = Duration::from_millis(2_500);
 const ROUNDS: usize = 15;
 const PAGES: [&str; 4] = ["event", "calendar", "day", "counter"];
 
-pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
-    let mut settings = args.settings()?;
-    settings.data.clone_from(&args.data);
+pub async fn run(args: &Args, slots: u32) -> anyhow::Result<Output> {
+    let settings = args.settings()?;
     let executable = settings.executable.clone();
     let local = LocalCluster::start_async(settings).await?;
     let operator = local.api();
@@ -40,6 +40,7 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
         let mut connection = Connection::open(&shop.address).await?;
         // The first request after the pause wakes the processes up, so it is not measured.
         connection.send(&http::get("/en", ""), "200").await?;
+        // The two events take turns to go first.
         for at in [round % 2, 1 - round % 2] {
             let (event, operator) = (events[at], local.api());
             let paths = [String::new(), "/tickets".into(), format!("/places?day={}", day(2))];
@@ -48,7 +49,8 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
                 let bytes = connection.send(&request, "200").await?.body.len();
                 page[at].push((start.elapsed(), bytes));
             }
-            samples[3][at].push(api::run_blocking(move || open_counter(&operator, event)).await?);
+            let [.., counter] = &mut samples;
+            counter[at].push(api::run_blocking(move || open_counter(&operator, event)).await?);
         }
     }
     let mut text = format!("pages with {FEW} and with {slots} time slots, median of {ROUNDS}\n");
@@ -56,7 +58,8 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
     for (name, page) in PAGES.into_iter().zip(samples) {
         let [(few_ms, few_bytes), (many_ms, many_bytes)] = page.map(|mut rounds| {
             rounds.sort_unstable();
-            (rounds[ROUNDS / 2].0.as_secs_f64() * 1e3, rounds[ROUNDS / 2].1 as f64)
+            let (time, bytes) = rounds[ROUNDS / 2];
+            (time.as_secs_f64() * 1e3, bytes as f64)
         });
         let (time, size) = (many_ms / few_ms, many_bytes / few_bytes);
         writeln!(
@@ -65,7 +68,7 @@ pub async fn run(args: &Args, slots: u32) -> anyhow::Result<(String, String)> {
         )?;
         stats[name] = json!({ "ms": [few_ms, many_ms], "bytes": [few_bytes, many_bytes] });
     }
-    Ok((text, serde_json::to_string_pretty(&stats)?))
+    Output::new(text, &stats)
 }
 
 /// Reads what the counter's page needs of an event.
@@ -86,14 +89,8 @@ fn create(operator: &Api, slots: u32) -> anyhow::Result<u64> {
     let days = Vec::from_iter((1..=slots / SLOTS_A_DAY).map(day));
     let times = Vec::from_iter((0..SLOTS_A_DAY).map(|at| format!("{}:{:02}", 8 + at / 4, at % 4 * 15)));
     let sketch = format!("[[section]]\nname = 'Entry'\nplaces = 60\ndays = {days:?}\ntimes = {times:?}");
-    let event = operator.open_event(&NewEvent {
-        name: "Museum",
-        venue: "Benchmark",
-        test_mode: true,
-        hold_ttl_s: 600,
-        plan: &onsale_plan::to_plan_json(sketch.into())?,
-        dedupe: false,
-    })?;
+    let plan = onsale_plan::to_plan_json(sketch.into())?;
+    let event = operator.open_event(&NewEvent { hold_ttl_s: 600, ..test_event("Museum", &plan) })?;
     operator.set_prices(event.event_id, PRICES)?;
     operator.set_policy(event.event_id, POLICY)?;
     Ok(event.event_id)

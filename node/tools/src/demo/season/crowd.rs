@@ -64,14 +64,13 @@ pub struct Crowd {
     tally: Mutex<Tally>,
 }
 
-/// The way in which a buyer behaves.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Profile {
+enum Behaviour {
     Normal,
     WalksAway,
     LosesAHold,
     Cancels,
-    PressesTwice,
+    SubmitsTwice,
 }
 
 /// Returns the number of seats that a visitor wants.
@@ -87,16 +86,16 @@ fn seats_of(runs: &[Run]) -> impl Iterator<Item = Seat> {
 }
 
 impl Crowd {
-    pub fn new(shop: Shop, seats: Vec<Seat>) -> anyhow::Result<Crowd> {
-        Ok(Crowd {
-            record: BuyerRecord::new()?,
+    pub fn new(shop: Shop, seats: Vec<Seat>) -> Crowd {
+        Crowd {
+            record: BuyerRecord::default(),
             shop,
             seats,
             permits: Semaphore::new(CONCURRENCY),
             paying: Mutex::default(),
             stop_at: AtomicU64::new(u64::MAX),
             tally: Mutex::default(),
-        })
+        }
     }
 
     pub fn for_sale(&self) -> u64 {
@@ -118,15 +117,15 @@ impl Crowd {
 
     /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
     pub(crate) async fn run_visitor(self: Arc<Self>, visitor: Admitted, mut rng: StdRng) -> anyhow::Result<()> {
-        // Each special profile has a chance of 1 in 12. Late buyers never draw the first three, which give up their
+        // Each special behaviour has a chance of 1 in 12. Late buyers never draw the first three, which give up their
         // seats, so that the end of the sale does not drag on.
         let is_late = self.sold() > self.for_sale() * 9 / 10;
-        let mut profile = match rng.random_range(if is_late { 3 } else { 0 }..12) {
-            0 => Profile::WalksAway,
-            1 => Profile::LosesAHold,
-            2 => Profile::Cancels,
-            3 => Profile::PressesTwice,
-            _ => Profile::Normal,
+        let mut behaviour = match rng.random_range(if is_late { 3 } else { 0 }..12) {
+            0 => Behaviour::WalksAway,
+            1 => Behaviour::LosesAHold,
+            2 => Behaviour::Cancels,
+            3 => Behaviour::SubmitsTwice,
+            _ => Behaviour::Normal,
         };
         loop {
             sleep(PAUSE.mul_f64(rng.random_range(0.5..1.5))).await;
@@ -139,14 +138,14 @@ impl Crowd {
             let Some(line) = choice.flatten() else {
                 continue;
             };
-            let ttl_s = if profile == Profile::WalksAway { WALK_AWAY_TTL_S } else { HOLD_TTL_S };
+            let ttl_s = if behaviour == Behaviour::WalksAway { WALK_AWAY_TTL_S } else { HOLD_TTL_S };
             let (hold, start) = (self.shop.id(), Instant::now());
             let held = match self.shop.hold(hold, &visitor, line, ttl_s).await? {
                 Ok(held) => held,
                 Err(reason) if reason == pb::RejectionReason::PassExpired as u16 => return Ok(()),
                 Err(reason) if reason == pb::RejectionReason::HoldExpired as u16 => {
                     // A short hold may end before a slow machine has answered.
-                    profile = Profile::Normal;
+                    behaviour = Behaviour::Normal;
                     continue;
                 }
                 Err(_) => continue,
@@ -154,13 +153,13 @@ impl Crowd {
             self.record.stats().record_hold(start.elapsed(), Instant::now());
             let seats = runs(&held.seats);
             self.paying().extend(seats_of(&seats));
-            let has_ticket = self.buy(hold, &held, profile, permit, &mut rng).await?;
+            let has_ticket = self.buy(hold, &held, behaviour, permit, &mut rng).await?;
             seats_of(&seats).for_each(|seat| _ = self.paying().remove(&seat));
             if has_ticket {
                 return Ok(());
             }
             // The visitor tries again with the same pass, whose ticket limit covers two purchases.
-            profile = Profile::Normal;
+            behaviour = Behaviour::Normal;
         }
     }
 
@@ -195,12 +194,12 @@ impl Crowd {
         &self,
         hold: Id,
         held: &pb::HoldSeasonResponse,
-        profile: Profile,
+        behaviour: Behaviour,
         permit: SemaphorePermit<'_>,
         rng: &mut StdRng,
     ) -> anyhow::Result<bool> {
         let shop = &self.shop;
-        if profile == Profile::WalksAway {
+        if behaviour == Behaviour::WalksAway {
             drop(permit);
             self.tally().walked_away += 1;
             sleep(Duration::from_secs(WALK_AWAY_TTL_S.into())).await;
@@ -209,29 +208,29 @@ impl Crowd {
         let order = shop.id();
         let event = shop.events[rng.random_range(0..shop.events.len())];
         let maybe_lose_hold = async {
-            if profile == Profile::LosesAHold {
+            if behaviour == Behaviour::LosesAHold {
                 let _released = shop.release_in(event, hold).await?;
             }
             anyhow::Ok(())
         };
         let is_bought = if rng.random_bool(SHOP_PAYMENT_SHARE) {
             maybe_lose_hold.await?;
-            self.pay_the_shop(hold, held, order, profile).await?
+            self.pay_the_shop(hold, held, order, behaviour).await?
         } else {
             let leave_shop = async {
                 drop(permit);
                 maybe_lose_hold.await
             };
-            self.pay_the_provider(held, order, profile, leave_shop).await?
+            self.pay_the_provider(held, order, behaviour, leave_shop).await?
         };
-        self.tally().submitted_twice += u64::from(profile == Profile::PressesTwice);
+        self.tally().submitted_twice += u64::from(behaviour == Behaviour::SubmitsTwice);
         if !is_bought {
             self.tally().refused.insert(order);
             let _released = shop.release(hold).await?;
             return Ok(false);
         }
-        ensure!(profile != Profile::LosesAHold, "a season ticket was sold without one of its holds");
-        if profile == Profile::Cancels {
+        ensure!(behaviour != Behaviour::LosesAHold, "a season ticket was sold without one of its holds");
+        if behaviour == Behaviour::Cancels {
             self.cancel(order).await?;
             return Ok(false);
         }
@@ -246,10 +245,10 @@ impl Crowd {
         hold: Id,
         held: &pb::HoldSeasonResponse,
         order: Id,
-        profile: Profile,
+        behaviour: Behaviour,
     ) -> anyhow::Result<bool> {
         let bought = self.shop.confirm(hold, order).await?;
-        if profile == Profile::PressesTwice {
+        if behaviour == Behaviour::SubmitsTwice {
             let second = self.shop.confirm(hold, order).await?;
             ensure!(second == bought, "one idempotency key got two different responses: {bought:?}, {second:?}");
         }
@@ -263,14 +262,14 @@ impl Crowd {
         &self,
         held: &pb::HoldSeasonResponse,
         order: Id,
-        profile: Profile,
+        behaviour: Behaviour,
         meanwhile: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<bool> {
         let Ok(payment) = self.shop.start_payment(held, order).await? else {
             return Ok(false);
         };
         ensure!(payment.amount == held.total, "the payment amount is {}, expected {}", payment.amount, held.total);
-        if profile == Profile::PressesTwice {
+        if behaviour == Behaviour::SubmitsTwice {
             let second = self.shop.start_payment(held, order).await?;
             let is_same = second.as_ref().is_ok_and(|it| it.started_at_ms == payment.started_at_ms);
             ensure!(is_same, "one idempotency key started two payments: {payment:?}, {second:?}");

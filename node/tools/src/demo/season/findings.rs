@@ -252,7 +252,7 @@ mod tests {
                 ..StoredOrder::default()
             });
             vec![Replica {
-                sold_in_planes: if cancelled == Some(false) { 2 } else { 0 },
+                marked_sold: if cancelled == Some(false) { 2 } else { 0 },
                 orders: stored.into_iter().collect(),
                 ..Replica::default()
             }]

@@ -13,7 +13,7 @@ use super::crowd::Crowd;
 use super::shop::COLLECTED;
 use super::{STEP, TIMEOUT};
 use crate::audit::{Replica, StoredOrder, read_replicas};
-use crate::demo::after_sale::{self, AfterSale};
+use crate::demo::after_sale::{self, AfterSale, TicketCode};
 use crate::demo::{HOLD_TTL_S, scenario, takings};
 use crate::load::call::Id;
 use crate::local::LocalCluster;
@@ -87,7 +87,7 @@ impl Settlement {
             _ => true,
         };
         Settlement {
-            tickets_issued: parts.iter().map(|event| event.sold_in_planes).sum(),
+            tickets_issued: parts.iter().map(|event| event.marked_sold).sum(),
             refunds: takings.auto_refunds,
             wrong_refunds: by_payment.values().filter(is_wrong).count() as u64,
             paid_without_ticket: takings.paid_without_ticket,
@@ -103,7 +103,7 @@ impl Settlement {
         let sample = sold.iter().step_by(sold.len() / SAMPLE + 1);
         for (event_index, event) in events.iter().copied().enumerate() {
             let void = crowd.tally().void_codes.remove(&event).unwrap_or_default();
-            let mut codes: Vec<_> = void.into_iter().map(|code| (code, false)).collect();
+            let mut codes: Vec<_> = void.into_iter().map(|code| TicketCode { code, is_valid: false }).collect();
             for (index, stored) in sample.clone().enumerate() {
                 let issued = crowd.shop.codes(event, stored.order).await?;
                 let seats: usize = stored.seats.iter().map(|run| usize::from(run.count)).sum();
@@ -115,7 +115,7 @@ impl Settlement {
                     api.post::<Value>(event, &route, &json!({ "reason": "goodwill" }))?;
                     self.after_sale.returned_tickets += seats as u64;
                 }
-                codes.extend(issued.into_iter().map(|code| (code, is_valid)));
+                codes.extend(issued.into_iter().map(|code| TicketCode { code, is_valid }));
             }
             after_sale::scan_twice(local, event, codes, &mut self.after_sale).await?;
         }

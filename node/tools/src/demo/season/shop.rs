@@ -128,22 +128,19 @@ impl Shop {
             other_event_ids: self.events[1..].to_vec(),
             totals: prices.map(|price| price.total).collect(),
         };
-        let reply = self.call(request);
-        Ok(reply.await?.map(|reply| reply.payment.unwrap_or_default()))
+        Ok(self.call(request).await?.map(|reply| reply.payment.unwrap_or_default()))
     }
 
     pub async fn payment(&self, order: Id) -> anyhow::Result<pb::Payment> {
         let request = pb::GetPaymentRequest { event_id: self.events[0], order_id: bytes(order) };
-        let reply = self.call(request);
-        let reply = reply.await?.map_err(|reason| anyhow!("cannot read a payment: {reason}"))?;
+        let reply = self.call(request).await?.map_err(|reason| anyhow!("cannot read a payment: {reason}"))?;
         Ok(reply.payment.unwrap_or_default())
     }
 
     /// Returns a season ticket's codes for one event.
     pub async fn codes(&self, event_id: u64, order: Id) -> anyhow::Result<Vec<String>> {
         let request = pb::GetTicketsRequest { event_id, order_id: bytes(order), ..Default::default() };
-        let reply = self.call(request);
-        let reply = reply.await?.map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
+        let reply = self.call(request).await?.map_err(|reason| anyhow!("cannot read an order's tickets: {reason}"))?;
         Ok(reply.tickets.into_iter().map(|it| it.code).collect())
     }
 

@@ -28,7 +28,7 @@ pub fn draw(study: &Study) -> Markup {
             (all.money.unsigned_abs(), all.money_assumed.unsigned_abs())
         }));
     }
-    charts.push(chart(study, "Holds expired", format_count, |it| (it.holds_lapsed, 0)));
+    charts.push(chart(study, "Holds expired", format_count, |it| (it.holds_expired, 0)));
     charts
         .push(chart(study, "Buyers turned away", format_count, |it| (it.all.turned_away, it.all.turned_away_assumed)));
     charts.push(chart(study, "Wait, median", duration, |it| (it.all.wait_median_ms.unwrap_or(0), 0)));

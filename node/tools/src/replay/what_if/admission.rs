@@ -1,9 +1,7 @@
 //! Admits visitors in a scenario: either as recorded in the log, or with `AdmissionPacer`, the real leader's admission
 //! controller.
 //!
-//! The waiting room calls admitting a visitor *releasing*. An admitted visitor gets a *pass* for a number of tickets,
-//! and is *at the desk* while it is unused. The room's `census` counts its visitors, and its `ceilings` are the
-//! operator's limits.
+//! The waiting room calls admitting a visitor *releasing*. Its `ceilings` are the operator's limits.
 
 use onsale_core::ids::VisitorId;
 use onsale_core::outcome::Done;
@@ -145,10 +143,9 @@ impl Simulation<'_> {
         self.admitter.last_tick_ms = now_ms;
         let up_to = self.admission_target();
         if self.admitter.is_simulated() {
-            // Record for the report when admission was first simulated.
             let opened_ms = self.sale.room().map_or(0, |room| room.plan().open_at_ms);
             let after_ms = now_ms.saturating_sub(opened_ms);
-            self.guesses.steered_from_ms.get_or_insert(after_ms);
+            self.guesses.simulated_from_ms.get_or_insert(after_ms);
             if up_to > self.admitter.released as u64 {
                 self.admit(internal_request(Command::ReleaseVisitors { up_to }));
             }
@@ -162,7 +159,7 @@ impl Simulation<'_> {
         let Some(room) = self.sale.room() else {
             return 0;
         };
-        let (plan, census) = (room.plan(), room.visitor_counts());
+        let (plan, counts) = (room.plan(), room.visitor_counts());
         // The log does not record the nodes' load, so use the real peak rate as their capacity.
         let real = [plan.ceilings.per_minute, self.inputs.intent.peak_per_minute];
         let real = real.into_iter().flatten().min();
@@ -173,9 +170,9 @@ impl Simulation<'_> {
         pace.set_ceilings(ceilings);
         let up_to = pace.sample(&LoadSample {
             at_ms: self.now_ms,
-            waiting: census.waiting,
-            released: census.released,
-            active: census.active,
+            waiting: counts.waiting,
+            released: counts.released,
+            active: counts.active,
             used: &admitter.used,
             uses: admitter.uses,
             tickets: admitter.tickets,

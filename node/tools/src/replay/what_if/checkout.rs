@@ -30,10 +30,8 @@ impl Simulation<'_> {
             self.tally.assume(current.hold);
             template = (self.inputs.stand_ins).holder(current.person, &intent.people[current.person]);
         }
-        let Some((template, Some(grant))) = template.map(|template| (template, &intent.purchases[template].grant))
-        else {
-            return;
-        };
+        let Some(template) = template else { return };
+        let Some(grant) = &intent.purchases[template].grant else { return };
         for (number, (recorded, _)) in grant.steps.iter().enumerate() {
             let due = Due::Step { task, template, number };
             let at_ms = self.now_ms + (recorded.at_ms - grant.at_ms);
@@ -180,7 +178,7 @@ fn agree_to_any_price(command: &mut Command<'_>) {
     };
     match &mut **service {
         Service::ReturnTickets { refund_least, .. } => *refund_least = 0,
-        Service::MakeDeal { ask: deal } => match &mut deal.payer {
+        Service::MakeDeal { params: deal } => match &mut deal.payer {
             Payer::Partner { most, .. } => *most = i64::MAX,
             &mut Payer::Quoted { provider, .. } => deal.payer = Payer::Provider { provider },
             Payer::Provider { .. } => {}

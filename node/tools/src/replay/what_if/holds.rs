@@ -193,12 +193,12 @@ impl Simulation<'_> {
             options: options.as_ref(),
             ..recorded
         };
-        let (buyer, is_assumed) = (state.person, state.is_copied);
+        let (person_index, is_assumed) = (state.person, state.is_copied);
         // Keep the original limit for a fallback to another category, unless the scenario changes the prices.
         let agreed = recorded.options.filter(|_| self.settings.prices.is_none());
         let (outcome, is_substitute) = self.hold(&request, place, was_granted, agreed);
         let (sale, tally, channel) = (&self.sale, &mut self.tally, request.channel);
-        tally.on_request(sale, buyer, channel, is_assumed, place.hold, &outcome);
+        tally.on_request(sale, person_index, channel, is_assumed, place.hold, &outcome);
         match outcome {
             Outcome::Done(done) => {
                 if is_substitute {

@@ -12,8 +12,7 @@ pub(crate) const UNRECORDED: usize = usize::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Due {
-    /// Makes request `number` of the task's purchase.
-    /// A task is one person's purchase in the simulation.
+    /// Makes request `number` of the task's purchase. `task` is an index into `Simulation::tasks`.
     Try { task: usize, number: usize },
     /// Applies step `number` of the recorded purchase `template` to the task's hold.
     Step { task: usize, template: usize, number: usize },

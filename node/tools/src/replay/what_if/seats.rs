@@ -41,7 +41,7 @@ impl Fallback {
             return None;
         }
         // Under inventory rules, another section may be another day, train or car park, so the buyer must not switch.
-        let is_plain = *sale.inventory() == Inventory::default();
+        let may_switch_section = *sale.inventory() == Inventory::default();
         let best = |category, split, sections: Vec<u16>| Substitute {
             lines: vec![HoldLine::BestAvailable {
                 quantity,
@@ -59,11 +59,11 @@ impl Fallback {
                 // This applies only if the buyer picked every seat of the hold.
                 let first = hold.seats.first();
                 let first = first.filter(|_| hold.seats.len() == usize::from(quantity))?;
-                let sections = Vec::from_iter((!is_plain).then_some(first.section));
+                let sections = if may_switch_section { Vec::new() } else { vec![first.section] };
                 let category = CategoryChoice::Exactly(category(sale, *first)?);
                 Some(best(category, false, sections))
             }
-            _ if !is_plain || hold.lines.iter().any(needs_access) => None,
+            _ if !may_switch_section || hold.lines.iter().any(needs_access) => None,
             Fallback::AnyCategory => Some(best(CategoryChoice::Any, true, Vec::new())),
             Fallback::Leftovers => {
                 // Leftovers may be wheelchair spaces, which a best-available request gets only if it asks for them.

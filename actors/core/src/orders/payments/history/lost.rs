@@ -1,7 +1,8 @@
-//! Adopts *lost* refunds: those that a provider has paid under a number which the sale does not know, or has since
-//! given to another amount.
+//! Records *lost* refunds: the provider has paid them, but the sale's request was in a part of the log that is lost.
+//! Their number is unknown to the sale, or has since been given to another amount.
 //!
-//! A lost refund is stored as a withdrawn request that the provider has executed, so its money is an advance.
+//! A lost refund is stored as a withdrawn request that the provider has executed. Its money is therefore an *advance*,
+//! which `outside` deducts from the refunds that are owed.
 
 use super::Refund;
 use crate::orders::payments::{Charge, ChargeDisposition};
@@ -60,8 +61,8 @@ impl Charge {
         let recorded = match self.requested_under(number) {
             // The refund has failed, so the report of its success is stale.
             None if number < self.next_refund_number && !is_skipped => return false,
-            Some(it) if it.amount == 0 => return false,
-            Some(it) if it.is_done => it.amount,
+            Some(refund) if refund.amount == 0 => return false,
+            Some(refund) if refund.is_done => refund.amount,
             Some(_) | None => 0,
         };
         let total = self.refunded().saturating_add(amount).saturating_sub(recorded);
@@ -86,8 +87,8 @@ impl Charge {
         outside.replace_recorded(amount.saturating_sub(recorded));
         self.withdraw(Refund { number, amount, is_done: true, numbered_ms: at_ms, until: 0 });
         if let Some(reused) = reused {
-            let rest = self.offset(reused.amount);
-            self.schedule_partial_refund(rest, reused.until, at_ms);
+            let still_due = self.offset(reused.amount);
+            self.schedule_partial_refund(still_due, reused.until, at_ms);
         }
     }
 }

@@ -75,9 +75,10 @@ impl OutsideRefunds {
     /// Makes room for a provider's report. It replaces what staff have recorded, however that is split.
     pub(super) fn replace_recorded(&mut self, amount: i64) {
         let mut left = amount;
-        for (_, it) in self.refunds.iter_mut().filter(|(_, it)| it.kind == OutsideKind::Recorded) {
-            let part = left.min(it.amount);
-            (it.amount, left) = (it.amount.saturating_sub(part), left.saturating_sub(part));
+        for (_, refund) in self.refunds.iter_mut().filter(|(_, it)| it.kind == OutsideKind::Recorded) {
+            let part = left.min(refund.amount);
+            refund.amount = refund.amount.saturating_sub(part);
+            left = left.saturating_sub(part);
         }
         self.refunds.retain(|(_, it)| it.amount > 0);
     }
@@ -141,7 +142,7 @@ impl Charge {
     pub fn lose_in_part(&mut self, dispute: Dispute, at_ms: u64) {
         self.set_dispute(dispute);
         self.outside_refunds_mut().includes_dispute = true;
-        self.offset_owed(true, at_ms);
+        self.offset_any_owed(at_ms);
     }
 
     /// Stores a dispute, without counting money twice that is also reported as a refund. Winning it undoes its
@@ -277,8 +278,16 @@ impl Charge {
     /// The provider may have accepted a refund without saying so yet, and offsetting that one would pay the buyer
     /// twice. A refund is therefore only replaced if it has *stopped* (is no longer retried, and waits for staff),
     /// exceeds what is left of the charge, or matches the advance exactly (alone, or with all other owed refunds).
-    /// `is_last_resort` accepts the risk and allows any owed refund to be replaced.
-    pub fn offset_owed(&mut self, is_last_resort: bool, at_ms: u64) {
+    pub fn offset_owed(&mut self, at_ms: u64) {
+        self.offset_refunds(false, at_ms);
+    }
+
+    /// Works like `offset_owed`, but accepts the risk and may replace any owed refund.
+    pub fn offset_any_owed(&mut self, at_ms: u64) {
+        self.offset_refunds(true, at_ms);
+    }
+
+    fn offset_refunds(&mut self, replaces_any: bool, at_ms: u64) {
         let advance = self.advance();
         if advance < 0 {
             // An outside refund has failed after it was offset. Owe that money again, and leave it to staff.
@@ -290,7 +299,7 @@ impl Charge {
             self.disposition = ChargeDisposition::Owed;
         }
         let refundable = sum([self.money.amount, self.refunded_manually()]).saturating_sub(self.refunded());
-        let replaces_all = is_last_resort || advance == self.owed();
+        let replaces_all = replaces_any || advance == self.owed();
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
         // Visit exact matches first, then stopped refunds, then the newest.
         owed.sort_by_key(|it| (it.amount == advance, self.is_stopped(it), it.number));

@@ -1,14 +1,15 @@
-//! Records whom the money is for that goes back to a source, such as a charge, which pays for several orders.
+//! Records which order each refund is for, when one charge pays for several, as after an exchange.
 //!
-//! A *position* is the total that had gone back to the source at some time. A refund keeps its positions when it is
-//! renumbered or partly paid in another way, so the record itself never changes. It omits the source's own order.
+//! A charge's refunds are laid end to end, and a *position* is the total refunded before some point: refunds of 30 and
+//! 20 have the spans 0..30 and 30..50. A refund keeps its span when it is renumbered or partly paid in another way, so
+//! the record never changes. Refunds for the charge's own order are omitted.
 
 use super::Dispute;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::payments::Charge;
 use crate::price::sum;
 
-/// The money from a position on.
+/// A range of positions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
     pub from: i64,
@@ -17,7 +18,7 @@ pub struct Span {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Payee {
-    /// An order in this event that came of an exchange.
+    /// An order in this event that resulted from an exchange.
     Order {
         order: OrderId,
     },
@@ -78,8 +79,8 @@ impl Repayment {
 
     /// Returns the repayments of one loan, as positions within it.
     pub fn of_loan(all: &[Repayment], loan: OrderId) -> Vec<Span> {
-        let spans = all.iter().filter_map(|it| match it.payee {
-            Payee::Loan { id, from } if id == loan => Some(Span { from, amount: it.span.amount }),
+        let spans = all.iter().filter_map(|repayment| match repayment.payee {
+            Payee::Loan { id, from } if id == loan => Some(Span { from, amount: repayment.span.amount }),
             _ => None,
         });
         spans.collect()
@@ -106,7 +107,7 @@ impl Charge {
         }
     }
 
-    /// Returns the refunds that are owed, oldest first. Those without a position end at 0.
+    /// Returns the spans of the owed refunds, oldest first. Those without a position end at 0.
     pub fn unpaid_spans(&self) -> Vec<Span> {
         let owed = self.refunds().filter(|it| !it.is_done);
         let mut spans = Vec::from_iter(owed.map(|it| Span::between(it.until.saturating_sub(it.amount), it.until)));

@@ -122,7 +122,7 @@ impl Charge {
         // Money that pays for no order first becomes an owed refund, from which the payment can be deducted.
         if self.unmatched() > 0 {
             self.disposition = ChargeDisposition::Owed;
-            self.offset_owed(true, at_ms);
+            self.offset_any_owed(at_ms);
         }
         let mut left = paid.amount;
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));

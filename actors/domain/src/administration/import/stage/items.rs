@@ -29,8 +29,7 @@ use crate::tickets::TicketDetails;
 impl Sale {
     /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
     pub fn imported_ticket(&self, barcode_key: u64) -> Option<TicketNumber> {
-        let (key, from) = (TicketIndexKey::Barcode(barcode_key), TicketNumber::default());
-        self.tickets_indexed_under(key, from).next()
+        self.tickets_indexed_under(TicketIndexKey::Barcode(barcode_key), TicketNumber::default()).next()
     }
 
     pub fn is_seat_blocked(&self, seat: SeatRef) -> bool {
@@ -75,8 +74,7 @@ impl Sale {
         let _unused = self.orders.check_new(order.id)?;
         self.check_no_exchange_into(order.id)?;
         // A season ticket that is being bought or cancelled also claims its order ID.
-        let season = self.season(order.id);
-        if self.hold(order.hold()).is_some() || season.is_some_and(|it| !it.is_idle()) {
+        if self.hold(order.hold()).is_some() || self.season(order.id).is_some_and(|it| !it.is_idle()) {
             return Err(Rejection::OrderIdInUse);
         }
         if order.tickets.is_empty() {
@@ -87,7 +85,7 @@ impl Sale {
             first_and_others(&order.season)?;
             self.check_season_capacity()?;
         }
-        if order.tickets.iter().map(|ticket| ticket.barcode).any(|barcode| self.imported_ticket(barcode).is_some()) {
+        if order.tickets.iter().any(|ticket| self.imported_ticket(ticket.barcode).is_some()) {
             return Err(Rejection::MediumInUse);
         }
         self.vault.check_all(order.contact.iter())?;
@@ -97,18 +95,18 @@ impl Sale {
             Places::Named { seats } => seats.clone(),
             Places::Best { section } => self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?,
         };
-        let heads = self.check_exact_seats(&hold, &seats)?;
+        let primary_places = self.check_exact_seats(&hold, &seats)?;
         // Each place must be a ticket by itself or a named pass, and together they must form a valid order.
-        let mut singles = heads.as_slice().to_vec();
+        let mut singles = primary_places.as_slice().to_vec();
         if self.has(Feature::ImportedPasses) && matches!(order.places, Places::Named { .. }) {
             let passes = &self.inventory().passes;
             singles.retain(|run| passes.iter().all(|pass| pass.section != run.section));
         }
         self.seating.check_single(&SeatRuns::from_slice(&singles))?;
-        let places = self.seating.complete_places(heads.as_slice(), None);
+        let places = self.seating.complete_places(primary_places.as_slice(), None);
         let places = self.seating.normalize(&places)?;
         self.seating.check_valid_combination(&places)?;
-        if heads.seats() as usize != order.tickets.len() {
+        if primary_places.seats() as usize != order.tickets.len() {
             return Err(Rejection::UnknownTicket);
         }
         let held = self

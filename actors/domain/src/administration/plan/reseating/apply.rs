@@ -1,4 +1,5 @@
-//! Carries out a move, remembers what each ticket was bought as, and refunds the difference for a cheaper category.
+//! Moves orders and holds to their places in another hall. It remembers where each ticket was bought, and refunds the
+//! difference for a cheaper category.
 //!
 //! An order's places and prices are always in seat order, which a move can change. Its tickets keep their numbers, and
 //! with them their codes, holders and scans.
@@ -87,7 +88,7 @@ impl Sale {
             refunds.extend(self.price_difference(&party, &mut refunded_to));
             let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
             tickets.sort_by_key(|(_, ticket)| ticket.to);
-            let positions = Vec::from_iter(tickets.iter().map(|it| it.0));
+            let positions = Vec::from_iter(tickets.iter().map(|(position, _)| *position));
             let sold = party.order.and_then(|id| Some(self.orders.get(id)?.sold));
             if let Some(prices) = self.orders.prices_mut().filter(|_| !positions.is_sorted()) {
                 prices.reorder(sold, party.hold, &positions);

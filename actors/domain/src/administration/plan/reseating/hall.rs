@@ -1,4 +1,5 @@
-//! Lists the places of both halls with what they offer, and judges a party's new places. `propose` chooses them.
+//! When an event moves to another hall, lists the places of both halls and judges a party's new places. `propose`
+//! chooses them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -284,7 +285,6 @@ impl<'a> Hall<'a> {
     /// Returns whether a ticket no longer qualifies for an add-on, which may be in another order.
     fn loses_add_on(&self, ticket: &MovedTicket) -> bool {
         let add_ons = |place: SeatRef| self.add_ons.get(usize::from(place.section));
-        let both = add_ons(ticket.from).zip(ticket.to.and_then(add_ons));
-        both.is_some_and(|(before, after)| !before.is_subset(after))
+        add_ons(ticket.from).zip(ticket.to.and_then(add_ons)).is_some_and(|(before, after)| !before.is_subset(after))
     }
 }

@@ -1,4 +1,4 @@
-//! Chooses places for the tickets that staff have not assigned.
+//! Chooses new places, when an event moves to another hall, for the tickets that staff have not assigned.
 //!
 //! Wheelchair users and their companions go first. The others fill the gaps of their category from the front, in the
 //! order in which they sat. A group that fits nowhere gets a better category, and only then is it halved. Gaps only
@@ -24,6 +24,12 @@ enum Strategy {
     LargestFirst,
     /// Suits a hall with the same layout.
     SameSeats,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Quality {
+    EqualOrBetter,
+    Any,
 }
 
 /// Returns the parties with the best places that any strategy finds.
@@ -84,23 +90,23 @@ impl Attempt<'_> {
         if self.strategy == Strategy::SameSeats {
             self.keep_seats();
         }
-        self.place_wheelchairs(false);
+        self.place_wheelchairs(Quality::EqualOrBetter);
         if allows_worse {
-            self.place_wheelchairs(true);
+            self.place_wheelchairs(Quality::Any);
         }
         self.find_gaps();
-        let mut groups = self.groups(false);
-        for keeps_section in [true, false] {
-            groups.retain(|group| {
-                let section = self.hall.successors.get(&group.from.place.section).copied();
-                let pool = (section.filter(|_| keeps_section), group.need);
-                keeps_section && section.is_none() || self.fill(pool, group.party, &group.tickets).is_none()
-            });
-        }
-        self.overflow(&groups, false);
-        self.overflow(&self.groups(true), false);
+        let (by_traits, mixed_traits) = (true, false);
+        let mut groups = self.groups(mixed_traits);
+        // Try each group's own class: first in the section that replaces its old one, then anywhere.
+        groups.retain(|group| match self.hall.successors.get(&group.from.place.section).copied() {
+            Some(section) => self.fill((Some(section), group.need), group.party, &group.tickets).is_none(),
+            None => true,
+        });
+        groups.retain(|group| self.fill((None, group.need), group.party, &group.tickets).is_none());
+        self.overflow(&groups, Quality::EqualOrBetter);
+        self.overflow(&self.groups(by_traits), Quality::EqualOrBetter);
         if allows_worse {
-            self.overflow(&self.groups(false), true);
+            self.overflow(&self.groups(mixed_traits), Quality::Any);
         }
         for party in &mut self.parties {
             self.hall.judge(party);
@@ -122,7 +128,7 @@ impl Attempt<'_> {
         }
     }
 
-    fn place_wheelchairs(&mut self, allows_worse: bool) {
+    fn place_wheelchairs(&mut self, quality: Quality) {
         let mut anchors: BTreeMap<Class, BTreeSet<usize>> = BTreeMap::new();
         for (at, spot) in self.hall.spots.iter().enumerate() {
             if spot.free > 0 && spot.class.has(WHEELCHAIR) {
@@ -141,20 +147,20 @@ impl Attempt<'_> {
                 groups.push((at, members));
             }
         }
-        groups.sort_by_key(|(_, members)| Reverse((members.first().map(|it| it.1.grade), members.len())));
+        groups.sort_by_key(|(_, members)| Reverse((members.first().map(|(_, need)| need.grade), members.len())));
         for (party, mut members) in groups {
-            while let Some((_, need)) = members.first().copied().filter(|it| it.1.has(WHEELCHAIR)) {
-                let classes = ranked(anchors.keys().copied(), need, allows_worse);
+            while let Some((_, need)) = members.first().copied().filter(|(_, need)| need.has(WHEELCHAIR)) {
+                let classes = ranked(anchors.keys().copied(), need, quality);
                 let candidates = classes.iter().filter_map(|it| anchors.get(it));
                 let choices = candidates
                     .flat_map(|spots| spots.iter().take(ANCHORS_MAX))
-                    .filter_map(|anchor| self.around(*anchor, &members, allows_worse));
+                    .filter_map(|anchor| self.around(*anchor, &members, quality));
                 let Some((_, chosen)) = choices.min_by_key(|(beside, all)| Reverse((all.len(), *beside))) else {
                     break;
                 };
                 for (spot, ticket) in chosen {
                     self.give(party, ticket, spot);
-                    members.retain(|it| it.0 != ticket);
+                    members.retain(|(member, _)| *member != ticket);
                     if let Some(spots) = self.hall.spots.get(spot).and_then(|it| anchors.get_mut(&it.class)) {
                         spots.remove(&spot);
                     }
@@ -169,13 +175,13 @@ impl Attempt<'_> {
         &self,
         anchor: usize,
         members: &[(usize, Class)],
-        allows_worse: bool,
+        quality: Quality,
     ) -> Option<(usize, BTreeMap<usize, usize>)> {
         let (centre, ((first, _), others)) = (self.hall.spots.get(anchor)?, members.split_first()?);
         let (mut chosen, mut low, mut high) = (BTreeMap::from([(anchor, *first)]), anchor, anchor);
         let table = centre.class.table;
         // Each wheelchair user may take one companion seat.
-        let wheelchairs = members.iter().filter(|it| it.1.has(WHEELCHAIR)).count();
+        let wheelchairs = members.iter().filter(|(_, need)| need.has(WHEELCHAIR)).count();
         for (position, (ticket, mut need)) in (1..REACH).zip(others.iter().copied()) {
             if position < wheelchairs.saturating_mul(2) {
                 need.traits |= COMPANION;
@@ -186,7 +192,7 @@ impl Attempt<'_> {
                 let is_usable = spot.free > 0
                     && spot.place.section == centre.place.section
                     && (is_beside || table == 0)
-                    && suits(spot.class, need, allows_worse)
+                    && suits(spot.class, need, quality)
                     && !chosen.contains_key(&at);
                 let distance = squared_distance(spot.point, centre.point);
                 is_usable.then_some((!is_beside, !spot.class.has(COMPANION), distance, at))
@@ -261,11 +267,11 @@ impl Attempt<'_> {
     }
 
     /// Places groups in any class that suits them, halving those that fit nowhere.
-    fn overflow(&mut self, groups: &[Group], allows_worse: bool) {
+    fn overflow(&mut self, groups: &[Group], quality: Quality) {
         for alike in groups.chunk_by(|a, b| a.need == b.need) {
             let need = alike.first().map(|it| it.need).unwrap_or_default();
-            let classes = self.pools.keys().take_while(|it| it.0.is_none()).map(|it| it.1);
-            let classes = ranked(classes, need, allows_worse);
+            let classes = self.pools.keys().take_while(|(section, _)| section.is_none()).map(|(_, class)| *class);
+            let classes = ranked(classes, need, quality);
             let mut pieces = Vec::from_iter(alike.iter().map(|it| (it.party, it.tickets.as_slice())));
             while !pieces.is_empty() {
                 for (party, tickets) in core::mem::take(&mut pieces) {
@@ -279,16 +285,16 @@ impl Attempt<'_> {
     }
 }
 
-fn suits(offer: Class, need: Class, allows_worse: bool) -> bool {
+fn suits(offer: Class, need: Class, quality: Quality) -> bool {
     offer.entry == need.entry
         && offer.has(WHEELCHAIR) == need.has(WHEELCHAIR)
         && (need.has(WHEELCHAIR) || !offer.has(COMPANION & !need.traits))
-        && (allows_worse || !offer.is_worse_than(need))
+        && (quality == Quality::Any || !offer.is_worse_than(need))
 }
 
 /// Returns the classes that suit a need, the most similar first.
-fn ranked(classes: impl Iterator<Item = Class>, need: Class, allows_worse: bool) -> Vec<Class> {
-    let mut classes = Vec::from_iter(classes.filter(|it| suits(*it, need, allows_worse)));
+fn ranked(classes: impl Iterator<Item = Class>, need: Class, quality: Quality) -> Vec<Class> {
+    let mut classes = Vec::from_iter(classes.filter(|it| suits(*it, need, quality)));
     classes.sort_by_key(|it| {
         (it.is_worse_than(need), it.traits ^ need.traits, it.grade.abs_diff(need.grade), it.category != need.category)
     });

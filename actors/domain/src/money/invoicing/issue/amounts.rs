@@ -70,15 +70,15 @@ impl Sale {
         let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
         let (heads, trip) = (self.seating.primary_places(&hold.seats), self.seating.trip_of(&hold.seats));
         let tickets = (0..=u16::MAX).zip(self.places_of(&heads)).zip(price.tickets.iter());
-        let items = tickets.map(|((place, at), paid)| InvoiceItem::Ticket {
+        let items = tickets.map(|((place, seat_ref), paid)| InvoiceItem::Ticket {
             place,
             kind: Some(paid.kind),
-            section: at.section,
-            seat: at.seat,
+            section: seat_ref.section,
+            seat: seat_ref.seat,
             last_section: self
                 .seating
-                .trip_in(at.section, trip)
-                .map_or(at.section, |_| self.seating.last_section(at.section, trip)),
+                .trip_in(seat_ref.section, trip)
+                .map_or(seat_ref.section, |_| self.seating.last_section(seat_ref.section, trip)),
         });
         let amounts = itemised(list, &price, hold.channel, items, price.total, &taxes)?;
         Some(InvoiceAmounts::sum([(1, &amounts)]))
@@ -113,7 +113,6 @@ impl Sale {
 }
 
 impl OrderMoney {
-    /// Splits the retained money by tax rate.
     pub(crate) fn retained_by_rate(&self) -> Vec<(u32, i64)> {
         let retained = Fund::total(&self.kept);
         let mut weights = sum_by_rate(self.kept_by_rate.iter().copied());
@@ -136,7 +135,6 @@ impl OrderMoney {
     }
 }
 
-/// Builds one line for each ticket, fee and tax rate.
 fn itemised(
     list: &List,
     price: &Price,

@@ -1,4 +1,5 @@
-//! Keeps each event's account with an offer, and grants reservations while the total stays within the limits.
+//! Counts each event's use of a shared promo code offer, and grants reservations while the total is within the limits.
+//! A *statement* is an event's report of its whole use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +30,7 @@ pub struct Offer {
     pub(crate) inherited_excess: BTreeMap<Total, i64>,
     /// The counters that live events have raised without a grant, until `review` has checked them.
     ungranted: BTreeSet<(SaleId, Counter)>,
-    /// The resolver's epoch in the last recap.
+    /// The recovery epoch of the last `Recap`.
     epoch: u64,
 }
 
@@ -44,7 +45,7 @@ pub struct Account {
     codes_sent: u64,
 }
 
-/// Why a statement was requested. Use from before new terms is no overspending.
+/// Why a statement was requested. Use from before new terms does not count as overspending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cause {
     NewTerms,
@@ -68,7 +69,7 @@ impl Account {
 }
 
 /// Adds amounts to totals, or subtracts them if `sign` is -1.
-fn book<'a>(
+fn add_amounts<'a>(
     totals: &mut BTreeMap<Total, i64>,
     is_test: bool,
     amounts: impl IntoIterator<Item = (&'a Counter, &'a i64)>,
@@ -157,7 +158,7 @@ impl Offer {
     pub(crate) fn close_account(&mut self, event: SaleId) {
         self.awaited.remove(&event);
         if let Some(account) = self.accounts.remove(&event) {
-            book(&mut self.totals, account.participation.is_test, account.claims(), -1);
+            add_amounts(&mut self.totals, account.participation.is_test, account.claims(), -1);
         }
     }
 
@@ -165,7 +166,7 @@ impl Offer {
         match body {
             ToOrganiser::Reserve { hold, request, need } => {
                 self.update(event, Amounts::new(), &[hold]);
-                let result = events.ok_or_else(Amounts::new).and_then(|_| self.reserve(event, hold, need));
+                let result = if events.is_some() { self.reserve(event, hold, need) } else { Err(Amounts::new()) };
                 let answer = match result {
                     Ok(()) => ToEvent::Granted { hold, request },
                     Err(left) => ToEvent::Denied { hold, request, left },
@@ -204,48 +205,43 @@ impl Offer {
         if left.iter().any(|(counter, left)| amount_of(&need, counter) > *left) {
             return Err(left);
         }
-        book(&mut self.totals, is_test, &need, 1);
+        add_amounts(&mut self.totals, is_test, &need, 1);
         self.accounts.entry(event).or_default().reserved.insert(hold, need);
         Ok(())
     }
 
     fn update(&mut self, event: SaleId, used: Amounts, settled: &[HoldId]) {
-        let Some(account) = self.accounts.get_mut(&event) else {
-            return;
-        };
+        let Some(account) = self.accounts.get_mut(&event) else { return };
         let (mut difference, is_test) = (BTreeMap::new(), account.participation.is_test);
         for reserved in settled.iter().filter_map(|hold| account.reserved.remove(hold)) {
-            book(&mut difference, is_test, &reserved, -1);
+            add_amounts(&mut difference, is_test, &reserved, -1);
         }
         for (counter, amount) in used {
-            let more = amount.saturating_sub(amount_of(&account.used, &counter));
-            book(&mut difference, is_test, [(&counter, &more)], 1);
-            add(&mut account.used, counter, more);
+            let increase = amount.saturating_sub(amount_of(&account.used, &counter));
+            add_amounts(&mut difference, is_test, [(&counter, &increase)], 1);
+            add(&mut account.used, counter, increase);
         }
-        self.post(event, difference);
+        self.add_to_totals(event, difference);
     }
 
     fn replace(&mut self, event: SaleId, used: Amounts, participation: Participation) {
-        let Some(account) = self.accounts.get_mut(&event) else {
-            return;
-        };
+        let Some(account) = self.accounts.get_mut(&event) else { return };
         let mut difference = BTreeMap::new();
-        book(&mut difference, account.participation.is_test, account.claims(), -1);
-        book(&mut difference, participation.is_test, &used, 1);
+        add_amounts(&mut difference, account.participation.is_test, account.claims(), -1);
+        add_amounts(&mut difference, participation.is_test, &used, 1);
         (account.used, account.participation) = (used, participation);
         account.reserved.clear();
-        self.post(event, difference);
+        self.add_to_totals(event, difference);
         if participation.terms_version >= self.current.version {
             self.awaited.remove(&event);
         }
     }
 
-    /// Adds a change in an event's account to the totals.
-    fn post(&mut self, event: SaleId, difference: BTreeMap<Total, i64>) {
+    fn add_to_totals(&mut self, event: SaleId, difference: BTreeMap<Total, i64>) {
         let knew_terms = self.awaited.get(&event) != Some(&Cause::NewTerms);
-        for (total, more) in difference {
-            add(&mut self.totals, total.clone(), more);
-            if more > 0
+        for (total, increase) in difference {
+            add(&mut self.totals, total.clone(), increase);
+            if increase > 0
                 && knew_terms
                 && self.excess(&total) > 0
                 && let (false, counter) = total
@@ -256,11 +252,11 @@ impl Offer {
     }
 
     /// Has events report their overspending. It waits for all statements, because a later one may lower the totals.
-    pub(crate) fn review(&mut self, was_counting: bool, outbox: &mut Outbox) {
+    pub(crate) fn review(&mut self, awaited_statements: bool, outbox: &mut Outbox) {
         if !self.awaited.is_empty() {
             return;
         }
-        if was_counting {
+        if awaited_statements {
             let all = self.totals.keys().map(|it| (it.clone(), self.excess(it)));
             self.inherited_excess = collect_map(all.filter(|(_, excess)| *excess > 0));
         }

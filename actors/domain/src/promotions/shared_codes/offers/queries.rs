@@ -1,4 +1,4 @@
-//! Reads an organiser's offers from any node.
+//! Queries for an organiser's *offers*: promo codes whose limits span several events.
 
 use std::sync::Arc;
 

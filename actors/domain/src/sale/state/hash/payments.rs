@@ -40,7 +40,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
     words.add((*stage as u64) << 2 | u64::from(*is_open) << 1 | u64::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
         let ExpiredHold { seats, price } = lapsed.as_ref();
-        hash_runs(seats, words);
+        hash_runs(seats.as_slice(), words);
         hash_price(price, words);
     }
     hash_all(charges, words, |charge, words| {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use onsale_admin::LocalNode;
 use onsale_api::call::Answer;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::packages::seasons::queries::{GetOverview, GetRenewal, ListHolders};
 use onsale_domain::packages::seasons::renewal::Period;
@@ -24,10 +24,10 @@ const INTERVAL: Duration = Duration::from_secs(3);
 
 /// What is known of the holders of one renewal period. A new leader of the root group reads them again.
 #[derive(Default)]
-struct Watch {
+struct KnownHolders {
     secret: u128,
     /// Where the last page of each old event's orders starts.
-    last_pages: BTreeMap<u64, u32>,
+    last_pages: BTreeMap<SaleId, u32>,
     seen: BTreeSet<OrderId>,
     without_offer: BTreeSet<OrderId>,
 }
@@ -36,18 +36,18 @@ impl BoxOfficeAdmin {
     /// Offers renewals to late holders, while this node leads the root group.
     pub fn run_late_renewals(self: Arc<Self>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let mut watches = BTreeMap::<u64, Watch>::new();
+            let mut by_season = BTreeMap::<SaleId, KnownHolders>::new();
             loop {
                 sleep(INTERVAL).await;
-                let (cluster, mut earlier) = (&self.node.parts.cluster, std::mem::take(&mut watches));
+                let (cluster, mut earlier) = (&self.node.parts.cluster, std::mem::take(&mut by_season));
                 if !cluster.ready() || cluster.leader(ROOT_GROUP) != Some(cluster.node_id()) {
                     continue;
                 }
                 let seasons = coming_seasons(&self.node.map(), self.node.confirmed_ms());
                 for events in seasons {
-                    let watch = watches.entry(events[0]).or_insert(earlier.remove(&events[0]).unwrap_or_default());
+                    let holders = by_season.entry(events[0]).or_insert(earlier.remove(&events[0]).unwrap_or_default());
                     // A failure is retried in the next round.
-                    let _ = Box::pin(watch.follow(&self.node, &events)).await;
+                    let _ = Box::pin(holders.update(&self.node, &events)).await;
                 }
             }
         })
@@ -55,12 +55,12 @@ impl BoxOfficeAdmin {
 }
 
 /// Returns the future events of each season that has several, the last one first.
-fn coming_seasons(map: &Map, now_ms: u64) -> Vec<Vec<u64>> {
-    let mut seasons = BTreeMap::<_, BTreeSet<(i64, u64)>>::new();
+fn coming_seasons(map: &Map, now_ms: u64) -> Vec<Vec<SaleId>> {
+    let mut seasons = BTreeMap::<_, BTreeSet<(i64, SaleId)>>::new();
     for event in map.sales.values() {
         if !event.details.season.is_empty() && event.state == SaleState::Opened && event.starts_at_ms > now_ms as i64 {
             let season = (&event.organiser, event.test_mode, &event.details.season);
-            seasons.entry(season).or_default().insert((event.starts_at_ms, event.sale_id));
+            seasons.entry(season).or_default().insert((event.starts_at_ms, SaleId(event.sale_id)));
         }
     }
     let seasons = seasons.into_values().filter(|events| events.len() > 1);
@@ -68,7 +68,7 @@ fn coming_seasons(map: &Map, now_ms: u64) -> Vec<Vec<u64>> {
 }
 
 /// Returns an event that is not over and its renewal period, if that is open.
-async fn open_period(node: &LocalNode, events: &[u64]) -> Answer<Option<(u64, Period)>> {
+async fn open_period(node: &LocalNode, events: &[SaleId]) -> Answer<Option<(SaleId, Period)>> {
     for &id in events {
         let overview = node.event_query(id, GetOverview).await?;
         if !overview.is_over {
@@ -78,18 +78,18 @@ async fn open_period(node: &LocalNode, events: &[u64]) -> Answer<Option<(u64, Pe
     Ok(None)
 }
 
-impl Watch {
-    async fn follow(&mut self, node: &LocalNode, events: &[u64]) -> Answer<()> {
+impl KnownHolders {
+    async fn update(&mut self, node: &LocalNode, events: &[SaleId]) -> Answer<()> {
         let Some((event_id, period)) = open_period(node, events).await? else {
-            *self = Watch::default();
+            *self = KnownHolders::default();
             return Ok(());
         };
         if self.secret != period.secret {
-            *self = Watch { secret: period.secret, ..Watch::default() };
+            *self = KnownHolders { secret: period.secret, ..KnownHolders::default() };
         }
         let old_ids = event_ids(node, event_id, &period.previous)?;
         for &old_id in &old_ids {
-            // A sale covers the dates that are still to come, and an import reaches the last one.
+            // A new season ticket appears in the future events, and an imported one in the last.
             if old_ids.last() == Some(&old_id) || node.event_entry(old_id)?.starts_at_ms > node.now_ms() as i64 {
                 self.read_new_holders(node, old_id, event_id, &period).await?;
             }
@@ -100,7 +100,13 @@ impl Watch {
         Ok(())
     }
 
-    async fn read_new_holders(&mut self, node: &LocalNode, old_id: u64, new_id: u64, period: &Period) -> Answer<()> {
+    async fn read_new_holders(
+        &mut self,
+        node: &LocalNode,
+        old_id: SaleId,
+        new_id: SaleId,
+        period: &Period,
+    ) -> Answer<()> {
         let mut next = Some(self.last_pages.get(&old_id).copied().unwrap_or_default());
         while let Some(from) = next {
             self.last_pages.insert(old_id, from);
@@ -123,12 +129,12 @@ impl Watch {
     }
 }
 
-/// Returns false if the dates disagree about the period, as they do while staff are changing it.
+/// Returns false if the events disagree about the period, as they do while staff are changing it.
 async fn offer(
     node: &LocalNode,
-    event_id: u64,
+    event_id: SaleId,
     period: Period,
-    old_ids: &[u64],
+    old_ids: &[SaleId],
     orders: &BTreeSet<OrderId>,
 ) -> Answer<bool> {
     let (new_ids, overviews): (Vec<_>, Vec<_>) = events_to_sell(node, event_id).await?.into_iter().unzip();

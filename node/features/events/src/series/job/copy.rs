@@ -13,7 +13,7 @@ use onsale_api::responses::PlanFile;
 use onsale_api::series::PerformanceOutcome::{self, Created, Skipped, Unchanged};
 use onsale_api::series::{CopiedEvent, CopyEvent, PerformanceResult, Repetition, SeriesResult};
 use onsale_api::timestamp;
-use onsale_core::ids::IdempotencyKey;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_units::Message;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -32,7 +32,8 @@ impl Job<'_> {
         let event_id = sale_id(key);
         // On a retry, this checks that the event is this request's copy.
         self.create_event(&source, start_ms, key).await?;
-        let set_up = self.set_up(&source, event_id, start_ms, false, key).boxed();
+        let fixed_sale_dates = false;
+        let set_up = self.set_up(&source, event_id, start_ms, fixed_sale_dates, key).boxed();
         let mut set_up = admin.node.choose_unsafely(&source.summary.entry.organiser, &choices, set_up).await;
         if let Err(Refusal::Problem(problem)) = &mut set_up {
             problem.in_the_way.insert("copy_id".into(), event_id.to_string());
@@ -41,9 +42,9 @@ impl Job<'_> {
         Ok(CopiedEvent { event_id, warnings: source.warnings })
     }
 
-    pub(super) async fn add_dates(self, rule: Repetition, inherits: bool) -> Answer<SeriesResult> {
+    pub(super) async fn add_performances(self, rule: Repetition, inherits: bool) -> Answer<SeriesResult> {
         let admin = self.admin;
-        let mut original = admin.original(&self.call.caller, self.event_id).boxed().await?;
+        let mut original = admin.source_of_series(&self.call.caller, self.event_id).boxed().await?;
         let starts = rule.starts(admin.rule_start_ms(&original), &original.zone)?;
         if inherits {
             admin.drop_overrides(&mut original).await?;
@@ -56,15 +57,14 @@ impl Job<'_> {
             let mut row =
                 PerformanceResult { starts_at: Some(original.zone.local(start_ms).to_string()), ..Default::default() };
             match admin.find_performance(&self.call.caller, original.series_id, start_ms) {
-                // The original itself is the performance on its own date.
                 _ if start_ms == original.starts_at_ms => {
                     (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
                 }
                 // A complete performance exists for this date. Note if it has been rescheduled since (0 means no date).
                 Ok(Some(member)) if member.creation_key.is_empty() => {
-                    (row.event_id, row.outcome) = (Some(member.sale_id), Unchanged);
-                    let moved =
-                        admin.created_event_start_ms(member.sale_id).filter(|at_ms| ![0, start_ms].contains(at_ms));
+                    let event_id = SaleId(member.sale_id);
+                    (row.event_id, row.outcome) = (Some(event_id), Unchanged);
+                    let moved = admin.created_event_start_ms(event_id).filter(|at_ms| ![0, start_ms].contains(at_ms));
                     row.notes.extend(
                         moved.map(|at_ms| format!("it has moved to {}", original.zone.format_time(at_ms)).into()),
                     );
@@ -76,11 +76,11 @@ impl Job<'_> {
                 // fail too and leave another unfinished event, and one after the deadline could time out.
                 _ if rule.dry_run || has_failed || Instant::now() >= self.deadline => {}
                 _ => {
-                    if !std::mem::replace(&mut is_checked, true) {
+                    if !is_checked {
+                        is_checked = true;
                         admin.check_copied_policy(self.event_id).boxed().await?;
                     }
-                    let fixed_dates = rule.fixed_sale_dates;
-                    let copy = self.add_date(&original, start_ms, fixed_dates, &mut row.event_id);
+                    let copy = self.add_performance(&original, start_ms, rule.fixed_sale_dates, &mut row.event_id);
                     let copied = copy.boxed().await;
                     has_failed = copied.is_err();
                     record_outcome(&mut row, copied);
@@ -96,22 +96,21 @@ impl Job<'_> {
 
     /// Creates one performance or completes an unfinished one, and returns the outcome with notes for the caller. Sets
     /// `created_event_id` once the event exists, so that it is reported even if a later step fails.
-    async fn add_date(
+    async fn add_performance(
         &self,
         original: &SourceEvent,
         start_ms: i64,
         fixed_sale_dates: bool,
-        created_event_id: &mut Option<u64>,
+        created_event_id: &mut Option<SaleId>,
     ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         let admin = self.admin;
         let member = admin.plan_performance(&self.call.caller, original, start_ms, self.admin.make_key()?).await?;
-        let event_id = member.sale_id;
+        let event_id = SaleId(member.sale_id);
         // Without a creation key, the copy is already complete.
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
             *created_event_id = Some(event_id);
             return Ok((Unchanged, Vec::new()));
         };
-        // Create the event, unless an earlier attempt did. Then copy its settings, prices and policy.
         if admin.created_event_start_ms(event_id).is_none() {
             let key = IdempotencyKey(u128::from_be_bytes(key));
             self.create_event(original, start_ms, key).await?;
@@ -134,8 +133,8 @@ impl Job<'_> {
         Ok(())
     }
 
-    fn opening_ms(&self, event_id: u64) -> Option<i64> {
-        let at_ms = self.admin.node.map().sales.get(&event_id)?.details.sale_opens_at_ms;
+    fn opening_ms(&self, event_id: SaleId) -> Option<i64> {
+        let at_ms = self.admin.node.map().sales.get(&event_id.0)?.details.sale_opens_at_ms;
         (at_ms != 0).then_some(at_ms)
     }
 
@@ -143,7 +142,7 @@ impl Job<'_> {
     async fn set_up(
         &self,
         source: &SourceEvent,
-        event_id: u64,
+        event_id: SaleId,
         start_ms: i64,
         fixed_sale_dates: bool,
         key: IdempotencyKey,
@@ -152,14 +151,14 @@ impl Job<'_> {
         let (prices_key, policy_key, mut notes) = (next_key(), next_key(), Vec::new());
         admin.copy_settings(source, event_id, next_key).await?;
         let [source_is_restricted, is_restricted] =
-            [self.event_id, event_id].map(|id| admin.node.map().sellers.restricted.contains(&id));
-        // The dates of a series are sold by the same partners. Any other copy has the default, or a stricter source's.
-        let is_date = admin.node.map().series_of(event_id).is_some();
-        let invited_only = self.invited_only.unwrap_or(source_is_restricted || is_restricted && !is_date);
+            [self.event_id, event_id].map(|id| admin.node.map().sellers.restricted.contains(&id.0));
+        // A series has the same sellers throughout. Any other copy is restricted if its default or its source is.
+        let is_in_series = admin.node.map().series_of(event_id.0).is_some();
+        let invited_only = self.invited_only.unwrap_or(source_is_restricted || is_restricted && !is_in_series);
         if self.invited_only == Some(false) {
             admin.admit_all_partners(event_id, vec![event_id]).await?;
         } else if invited_only != is_restricted {
-            admin.restrict_new_event(event_id, invited_only).await?;
+            admin.set_invited_only(event_id, invited_only).await?;
         }
         let [prices, policy] = admin.files_for_copy(source, event_id, fixed_sale_dates).await?;
         for (route, key, file) in [("prices", prices_key, prices), ("policy", policy_key, policy)] {

@@ -27,6 +27,7 @@ pub fn list(paypal: &Paypal, from_s: u64) -> Result<Changes, Failure> {
     statement::visit(paypal, period.start, now_s.min(period.end - 1), |entry| {
         let (code, custom) = (string(&entry["transaction_event_code"]), string(&entry["custom_field"]));
         let (own_id, capture) = (string(&entry["transaction_id"]), string(&entry["paypal_reference_id"]));
+        // D is denied, P pending and S successful.
         let has_moved = !matches!(string(&entry["transaction_status"]), "D" | "P");
         // T00xx is a payment, T11xx a refund, reversal or hold, and T12xx a chargeback.
         if code.starts_with("T00")

@@ -115,7 +115,6 @@ impl Paypal {
         Ok(())
     }
 
-    /// Captures the payment for an approved order.
     pub(super) fn capture(&self, payment: PaymentId, order: &Value) -> Result<PaymentStatus, Failure> {
         let path = format!("{PATH}/{}", id(&order["id"])?);
         let response = self.post(&format!("{path}/capture"), &format!("capture-{payment}"), &json!({}))?;

@@ -1,6 +1,5 @@
 //! Tries each feature of a PayPal app, compares the payee of an unpaid order, and reads the webhook's registration.
 
-use onsale_units::lock;
 use serde_json::json;
 
 use super::{Paypal, parse, refunds, to_paypal};
@@ -18,8 +17,8 @@ const EVENTS: [&str; 6] = [
 ];
 
 pub fn run(paypal: &Paypal, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
-    // Expire the cached token, so that the credentials are really used, and new features apply.
-    lock(&paypal.token).1 = 0;
+    // A new token really uses the credentials, and includes new features.
+    paypal.forget_token();
     paypal.token()?;
     let read = |path: &str| paypal.find(path).map(drop);
     let merchant = paypal.look_up_payee().map_err(|error| match error {

@@ -71,7 +71,7 @@ impl Paypal {
                         state = RefundState::Failed;
                         true
                     }
-                    // This is the settlement, which shows that a refund of the same amount was not.
+                    // This reversal is the dispute's settlement.
                     DisputeState::Lost if is_reversal && amount == dispute.amount => true,
                     // The dispute already accounts for the reversal, and restores the money if it is won.
                     _ if is_reversal => return Ok(()),
@@ -95,8 +95,7 @@ impl Paypal {
 
     pub(super) fn latest_dispute(&self, capture: &str) -> Result<Option<Value>, Failure> {
         let list = self.get(&format!("{DISPUTES}?disputed_transaction_id={capture}"))?;
-        let disputes = items(&list["items"]).iter();
-        match disputes.max_by_key(|it| string(&it["create_time"])) {
+        match items(&list["items"]).iter().max_by_key(|it| string(&it["create_time"])) {
             Some(latest) => self.find(&format!("{DISPUTES}/{}", id(&latest["dispute_id"])?)),
             None => Ok(None),
         }
@@ -121,8 +120,7 @@ fn read_state(charge: &mut Charge, refund: &Value) -> RefundState {
 pub(crate) fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
     let (state, (amount, _)) = (read_state(charge, refund), from_paypal(&refund["amount"])?);
     if state == RefundState::Failed {
-        let status = string(&refund["status"]);
-        let code = format!("{status} {}", string(&refund["status_details"]["reason"]));
+        let code = format!("{} {}", string(&refund["status"]), string(&refund["status_details"]["reason"]));
         let subject = format!("refund {}", string(&refund["id"]));
         charge.refund_failure = Some(reason(&code, &subject, ""));
     }

@@ -15,7 +15,6 @@ use crate::signature::{VerifyError, is_rsa_key};
 
 const CERTIFICATES_MAX: usize = 16;
 
-/// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
 pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failure> {
     let headers = Headers {
         id: webhook.header("paypal-transmission-id"),
@@ -43,7 +42,7 @@ pub fn handle(paypal: &Paypal, webhook: &Message) -> Result<WebhookEvent, Failur
         "dispute" => handle_dispute(paypal, id(&resource["dispute_id"])?)?,
         _ => None,
     };
-    Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
+    Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Status))
 }
 
 /// Returns the certificate that a callback names. Only its name is taken from the header: it is always fetched from the

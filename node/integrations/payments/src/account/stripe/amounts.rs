@@ -20,16 +20,20 @@ pub struct Connect {
 }
 
 impl Connect {
-    /// Returns the unit of which a fee must be a multiple.
+    /// Returns the minor units of which a fee, like any amount, must be a multiple.
     pub fn fee_step(currency: &str) -> i64 {
-        step(currency)
+        match currency {
+            "BHD" | "JOD" | "KWD" | "OMR" | "TND" => 10,
+            "MGA" => 100,
+            _ => 1,
+        }
     }
 
     /// Returns the platform's fee, rounded down to an amount that Stripe accepts. It never exceeds the payment.
     pub fn fee(&self, terms: &PaymentTerms) -> i64 {
         let share = terms.amount.saturating_mul(self.fee_basis_points.into()) / 10_000;
         let fee = share.saturating_add(self.fee_fixed).min(terms.amount).max(0);
-        fee - fee % step(&terms.currency)
+        fee - fee % Self::fee_step(&terms.currency)
     }
 }
 
@@ -55,14 +59,6 @@ pub(crate) fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
     to_stripe(amount, currency)
 }
 
-/// Returns the minor units of which every amount must be a multiple.
-fn step(currency: &str) -> i64 {
-    match currency {
-        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => 10,
-        _ => ratio(currency).1,
-    }
-}
-
 /// Returns the same value as a number of Stripe's units and as a number of ISO 4217 minor units.
 fn ratio(currency: &str) -> (i64, i64) {
     match currency {
@@ -74,7 +70,7 @@ fn ratio(currency: &str) -> (i64, i64) {
 
 pub(crate) fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     let (stripe_units, iso_units) = ratio(currency);
-    let step = step(currency);
+    let step = Connect::fee_step(currency);
     let converted = (amount / iso_units).checked_mul(stripe_units).filter(|_| amount % step == 0);
     converted.ok_or_else(|| Failure::Refused(format!("{currency} amounts must be multiples of {step} minor units")))
 }

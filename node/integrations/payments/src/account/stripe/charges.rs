@@ -87,7 +87,7 @@ impl Stripe {
         Ok(Charge { platform_fee, ..charge(id(&json["id"])?, amount, &currency) })
     }
 
-    /// Reads a charge. `has_refund` forces a lookup of its refunds, because its own fields do not show failed ones.
+    /// `has_refund` forces a lookup of its refunds, because its own fields do not show failed ones.
     fn read_charge(&self, json: &Value, has_refund: bool) -> Result<Charge, Failure> {
         let mut charge = self.parse_charge(json)?;
         // Use the embedded list of refunds only if it is present and complete.
@@ -111,8 +111,7 @@ impl Stripe {
                 match parse_dispute(listed, &mut charge.unknown_status)? {
                     first if charge.dispute.is_none() => charge.dispute = first,
                     Some(further) if further.state == DisputeState::Lost => {
-                        let refund = outside_refund(id(&listed["id"])?, RefundState::Done, further.amount);
-                        charge.outside.push(refund);
+                        charge.outside.push(outside_refund(id(&listed["id"])?, RefundState::Done, further.amount));
                     }
                     _ => {}
                 }
@@ -141,18 +140,16 @@ pub fn add_refund(charge: &mut Charge, json: &Value) -> Result<(), Failure> {
     }
     let amount = from_stripe(integer(&json["amount"])?, &currency(json))?;
     let Some(number) = refund_number(json) else {
-        let refund = outside_refund(id(&json["id"])?, state, amount);
-        charge.outside.insert(0, refund);
+        charge.outside.insert(0, outside_refund(id(&json["id"])?, state, amount));
         return Ok(());
     };
     let at = charge.refunds.partition_point(|it| it.number < number);
     // Keep the reason of the failed refund with the highest number, which is the latest.
     if state == RefundState::Failed && charge.refunds[at..].iter().all(|it| it.state != state) {
-        let code = json["failure_reason"].as_str().unwrap_or(string(&json["status"]));
+        let code = json["failure_reason"].as_str().unwrap_or(status);
         charge.refund_failure = Some(reason(code, &format!("refund {}", string(&json["id"])), ""));
     }
-    let refund = Refund { number, state, amount };
-    charge.refunds.insert(at, refund);
+    charge.refunds.insert(at, Refund { number, state, amount });
     Ok(())
 }
 

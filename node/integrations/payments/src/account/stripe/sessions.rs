@@ -33,7 +33,6 @@ pub struct Sessions {
 /// The progress through the list, which all lookups share.
 #[derive(Default)]
 struct Listing {
-    /// The number of scans that have started.
     scans_started: u64,
     /// The latest complete scan.
     finished: Scan,
@@ -97,9 +96,9 @@ impl Stripe {
 
     /// Caches the next page of the current scan. If none is running, it starts one that reaches back to `since_s`.
     fn read_page(&self, listing: &mut Listing, since_s: u64) -> Result<(), Failure> {
-        let Listing { scans_started: begun, finished, current } = listing;
+        let Listing { scans_started, finished, current } = listing;
         let scan = current.get_or_insert_with(|| {
-            *begun += 1;
+            *scans_started += 1;
             // If the cached period includes `since_s` or ends shortly before it, read only the newer sessions.
             let extends_last_scan = (finished.from_s..finished.until_s + GAP_MAX_S).contains(&since_s);
             let (from_s, stop_s) =
@@ -107,7 +106,7 @@ impl Stripe {
             // The scan pages backwards in time to `stop_s`. When it ends, the cache is complete from `from_s` to
             // `until_s`, which is at least the time at which the scan began, less the possible clock skew.
             let until_s = stop_s.max(self.context.transport.now_s().saturating_sub(SKEW_S));
-            Scan { number: *begun, from_s, until_s, stop_s, after: None }
+            Scan { number: *scans_started, from_s, until_s, stop_s, after: None }
         });
         let params = [("created[gte]", scan.stop_s.to_string()), ("limit", "100".to_owned())];
         let after = scan.after.clone().map(|id| ("starting_after", id));

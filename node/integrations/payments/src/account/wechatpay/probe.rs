@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{REFUNDS, TRADES, Wechatpay, error_code, is_signature_test};
+use super::{REFUNDS, Wechatpay, error_code, is_signature_test};
 use crate::account::probe::{Probe, Subject, Verdict, no_disputes, trial_payment, webhook_in_request};
 use crate::account::text::{DAY_S, format_beijing_time};
 use crate::account::wire::Response;
@@ -17,7 +17,7 @@ const PHONE: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
     let merchant = &wechat.merchant_id;
     let get = |path: &str| check(wechat, wechat.get(path));
-    get(&format!("{TRADES}/{PROBE_ORDER_ID}?mchid={merchant}"))?;
+    check(wechat, wechat.get_trade(PROBE_ORDER_ID))?;
     let body = json!({
         "out_trade_no": PROBE_ORDER_ID,
         "out_refund_no": PROBE_ORDER_ID,
@@ -49,22 +49,18 @@ pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure>
 
 /// Opens and closes an unpaid order of each product, because only that tries the contracts and the app ID.
 pub fn sale(wechat: &Wechatpay) -> Probe {
-    let open = |is_h5: bool| -> Result<(), Failure> {
+    let open = |post: &dyn Fn(Value) -> Result<Response, Failure>| -> Result<(), Failure> {
         let terms = trial_payment(wechat.context.transport.now_s(), "CNY");
         let order = wechat.order(&terms, terms.started_s + 600, &Purchase::default())?;
-        let response = if is_h5 {
-            wechat.post_h5(order, PHONE.into())
-        } else {
-            wechat.post("/v3/pay/transactions/native", &order)
-        };
-        match wechat.parse(response?) {
+        match wechat.parse(post(order)?) {
             Ok(_) => wechat.close(&terms).map(drop),
             Err(Failure::Refused(reason)) => Err(Failure::Blocked(reason)),
             Err(error) => Err(error),
         }
     };
-    let mut attempts = vec![("take Native payments", open(false))];
-    attempts.extend(wechat.h5.then(|| ("take H5 payments", open(true))));
+    let mut attempts =
+        vec![("take Native payments", open(&|order| wechat.post("/v3/pay/transactions/native", &order)))];
+    attempts.extend(wechat.h5.then(|| ("take H5 payments", open(&|order| wechat.post_h5(order, PHONE.into())))));
     Subject::Sale.needs(
         &attempts,
         "On WeChat Pay's merchant platform, link the app ID and apply for the product. Without an H5 contract, switch \

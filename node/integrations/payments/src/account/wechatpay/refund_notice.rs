@@ -47,7 +47,7 @@ pub fn handle(wechat: &Wechatpay, notice: &Fields) -> Result<WebhookEvent, Failu
     if PaymentId::from_short(string(&found["out_trade_no"])) != Some(payment) {
         return Err(VerifyError::Wrong.into());
     }
-    refund_status(payment, &found, string(&found["status"])).map(WebhookEvent::Stands)
+    refund_status(payment, &found, string(&found["status"])).map(WebhookEvent::Status)
 }
 
 fn field<'a>(fields: &'a Fields, name: &str) -> &'a str {

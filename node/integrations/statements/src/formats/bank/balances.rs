@@ -7,8 +7,12 @@ use crate::money;
 
 const ACCOUNTS_MAX: usize = 256;
 
-/// A balance in the file, and its line.
-pub type Stated = (i64, u64);
+/// A balance that the file states.
+#[derive(Clone, Copy)]
+pub struct Stated {
+    pub amount: i64,
+    pub line: u64,
+}
 
 #[derive(Default)]
 pub struct Balances {
@@ -33,13 +37,13 @@ struct Chain {
     /// The balance at the top of the table, as the previous balance implies it.
     start: Option<i128>,
     break_count: u64,
-    /// The first comparison that failed, or else the latest one.
+    /// A stated balance and the expected one: the first pair that differs, or else the latest.
     comparison: Option<(Stated, i128)>,
 }
 
 impl Chain {
     fn add(&mut self, stated: Stated, change: i128) {
-        let start = i128::from(stated.0) - change;
+        let start = i128::from(stated.amount) - change;
         if let Some(earlier) = self.start.replace(start) {
             if self.break_count == 0 {
                 self.comparison = Some((stated, earlier + change));
@@ -61,7 +65,7 @@ impl Balances {
         let Some(stated) = balance else { return };
         // Some banks repeat one balance on all rows of a batch or a day. It is true of the newest of them.
         let previous = account.latest.replace((stated, account.sum));
-        if previous.is_none_or(|(earlier, _)| earlier.0 != stated.0) {
+        if previous.is_none_or(|(earlier, _)| earlier.amount != stated.amount) {
             account.newest_first.add(stated, -before);
             if let Some((earlier, sum)) = previous {
                 account.oldest_first.add(earlier, sum);
@@ -73,10 +77,9 @@ impl Balances {
         let has_one_account = self.accounts.len() == 1;
         for ((_, currency), mut account) in self.accounts {
             // A difference is not an error, because people filter their exports.
-            let mut check = |(stated, line): Stated, sum| {
+            let mut check = |Stated { amount: stated, line }: Stated, sum| {
                 if let Some([stated, sum]) = context.compare_balance(stated, sum, money::decimals(&currency)) {
-                    let note = onsale_units::message!("statement.balance", line, stated, sum);
-                    context.reading.notes.push(note);
+                    context.reading.notes.push(onsale_units::message!("statement.balance", line, stated, sum));
                 }
             };
             if let Some((stated, sum)) = account.latest {
@@ -86,8 +89,8 @@ impl Balances {
             if let Some((stated, sum)) = best.comparison {
                 check(stated, sum);
             }
-            if let ([(opening, _)], [closing], true) = (&self.opening[..], &self.closing[..], has_one_account) {
-                check(*closing, i128::from(*opening) + account.sum);
+            if has_one_account && let ([opening], [closing]) = (&self.opening[..], &self.closing[..]) {
+                check(*closing, i128::from(opening.amount) + account.sum);
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Reads the cells of one row of a bank's table. Doubt gives an error that names the column.
+//! Reads the date, amount, currency and status from one row of a bank's table. A cell with an uncertain meaning is an
+//! error that names its column. The reader also collects a `Proposal`: the column mapping that staff can correct.
 
 use jiff::tz::TimeZone;
 use onsale_sheets::mapping::{self, Mapping, Proposal};
@@ -40,23 +41,23 @@ pub fn cell(row: &[String], at: usize) -> &str {
     row.get(at).map_or("", String::as_str)
 }
 
-pub(crate) fn has_sign(amount: &str) -> bool {
+pub fn has_sign(amount: &str) -> bool {
     amount.contains(char::is_numeric) && (amount.contains(['-', '−', '+', '(']) || split_mark(amount).1.is_some())
 }
 
-/// Splits off a mark after the number, and returns whether it means a debit. S is the German Soll, and H is Haben.
-fn split_mark(amount: &str) -> (&str, Option<bool>) {
+/// Splits off a `Debit` or `Credit` mark after the number. S is the German Soll, and H is Haben.
+fn split_mark(amount: &str) -> (&str, Option<Field>) {
     let number = amount.trim_end_matches(|it: char| it.is_ascii_alphabetic());
     match &amount[number.len()..] {
-        "S" | "DR" | "Dr" => (number.trim_end(), Some(true)),
-        "H" | "CR" | "Cr" => (number.trim_end(), Some(false)),
+        "S" | "DR" | "Dr" => (number.trim_end(), Some(Debit)),
+        "H" | "CR" | "Cr" => (number.trim_end(), Some(Credit)),
         _ => (amount, None),
     }
 }
 
 impl Reader {
     pub fn new(sample: &Sample, context: &Context<'_>) -> Result<Reader, Message> {
-        let (layout, fields) = (sample.layout(), FIELDS.map(|it| it.1));
+        let (layout, fields) = (sample.layout(), FIELDS.map(|(_, name)| name));
         context.mappings.given.check(&fields, sample.width() as u32)?;
         let mapping = context.mappings.for_layout(&layout);
         let columns = Columns::new(sample, &mapping)?;
@@ -124,24 +125,31 @@ impl Reader {
         if self.columns.find(&[Direction]).is_some() {
             return false;
         }
-        if let Some(card) = self.columns.headed(words::CARD) {
+        if let Some(card) = self.columns.find_by_heading(words::CARD) {
             let purchases = sample.rows.iter().filter(|row| !cell(row, card).is_empty());
             if purchases.filter(|row| !has_sign(cell(row, amount))).count() * 2 > sample.rows.len() {
                 return true;
             }
         }
+        struct Step {
+            at_ms: u64,
+            amount: i64,
+            balance: i64,
+        }
         let read = |row: &Vec<String>| {
-            let currency = self.currency(row).ok()?;
+            let (currency, (at_ms, _)) = (self.currency(row).ok()?, self.time(row).ok()?);
             let number = |field| self.number(self.get(row, &[field]), &currency).ok();
-            Some((self.time(row).ok()?.0, number(Amount)?, number(Balance)?))
+            Some(Step { at_ms, amount: number(Amount)?, balance: number(Balance)? })
         };
         let mut rows = Vec::from_iter(sample.rows.iter().filter_map(read));
         // Count the credits that raise and that lower the balance, in each order that the dates allow.
         let (mut rises, mut falls) = (0, 0);
         for _ in 0..2 {
-            let steps =
-                |sign: i64| rows.windows(2).filter(|it| it[1].1 > 0 && it[1].2 - it[0].2 == sign * it[1].1).count();
-            if rows.first().map(|it| it.0) <= rows.last().map(|it| it.0) {
+            let steps = |sign: i64| {
+                let pairs = rows.iter().zip(rows.iter().skip(1));
+                pairs.filter(|(old, new)| new.amount > 0 && new.balance - old.balance == sign * new.amount).count()
+            };
+            if rows.first().map(|it| it.at_ms) <= rows.last().map(|it| it.at_ms) {
                 (rises, falls) = (rises.max(steps(1)), falls.max(steps(-1)));
             }
             rows.reverse();
@@ -191,7 +199,7 @@ impl Reader {
     }
 
     fn known_status(&self, at: usize, value: &str) -> Option<&'static str> {
-        let folded = words::value(value);
+        let folded = words::fold_value(value);
         let is_no = value.is_empty() || is_among(&folded, "no n false 0 nein non 否");
         // A heading such as "Reversed" or "Booked" asks a question.
         match words::status(&self.columns.all[at].heading.stem) {
@@ -218,8 +226,8 @@ impl Reader {
     }
 
     /// Returns whether a booking text is only a word such as "Reversal".
-    pub(crate) fn is_labelled_as_return(&self, row: &[String]) -> bool {
-        self.columns.each(&[Text]).any(|at| words::status(&words::value(cell(row, at))) == Some("reversed"))
+    pub fn is_labelled_as_return(&self, row: &[String]) -> bool {
+        self.columns.each(&[Text]).any(|at| words::status(&words::fold_value(cell(row, at))) == Some("reversed"))
     }
 
     fn currency_code(&self, text: &str) -> Option<String> {
@@ -246,13 +254,12 @@ impl Reader {
     }
 
     pub fn number(&self, text: &str, currency: &str) -> Result<i64, String> {
-        let (text, is_debit) = split_mark(text);
+        let (text, side) = split_mark(text);
         let decimals = money::decimals(currency);
         let number = Unit::Major(currency, decimals).parse(text).or_else(|cause| {
-            let marked = self.decimal_mark.and_then(|mark| money::parse_with_mark(text, mark, decimals));
-            marked.ok_or(cause)
+            self.decimal_mark.and_then(|mark| money::parse_with_mark(text, mark, decimals)).ok_or(cause)
         })?;
-        Ok(if is_debit == Some(true) { -number.abs() } else { number })
+        Ok(if side == Some(Debit) { -number.abs() } else { number })
     }
 
     /// Returns the amount, which is negative for a debit.
@@ -302,7 +309,7 @@ impl Reader {
             .or_else(|cause| with_year().ok_or_else(|| self.error(self.columns.find(DATES).unwrap_or(0), &cause)))
     }
 
-    /// Checks that no cell has slipped, and that no column without a field contradicts a booking.
+    /// Checks that the row has the width of the header, and that no unmapped column contradicts the booking.
     pub fn check(&mut self, row: &[String], is_credit: bool) -> Result<(), Message> {
         let mut beyond = row.iter().skip(self.columns.all.len());
         if row.len() < self.header_width || beyond.any(|it| !it.is_empty()) {
@@ -324,15 +331,15 @@ impl Reader {
                 // A payer's message has the digits of a reference.
                 Other | Text
                     if lacks_direction
-                        && !column.is_party()
+                        && !column.names_person()
                         && value.len() > 2
                         && !value.contains(char::is_numeric)
                         && words::suggests_outgoing(value) =>
                 {
                     true
                 }
-                Other if is_credit && !column.is_party() => {
-                    let folded = words::value(value);
+                Other if is_credit && !column.names_person() => {
+                    let folded = words::fold_value(value);
                     (has_one_amount && words::is_outgoing(&folded))
                         || words::status(&folded).is_some_and(|it| it != "booked")
                 }
@@ -355,7 +362,7 @@ impl Reader {
         let others = self.columns.each(&[Other, Id]).filter(|&at| {
             // A short value is a code, unless its column names people.
             let value = cell(row, at);
-            (value.len() > 3 || self.columns.all[at].is_party()) && value.contains(char::is_alphabetic)
+            (value.len() > 3 || self.columns.all[at].names_person()) && value.contains(char::is_alphabetic)
         });
         let columns = self.columns.each(&[Text]).chain(others);
         Vec::from_iter(columns.flat_map(|at| cell(row, at).split_whitespace())).join(" ")
@@ -370,9 +377,9 @@ impl Reader {
     }
 
     /// Returns the folded label of a row such as "Closing balance". A row with any other text is not such a row.
-    pub(crate) fn balance_label(&self, row: &[String]) -> Option<String> {
+    pub fn balance_label(&self, row: &[String]) -> Option<String> {
         let label = |cell: &str| {
-            let folded = words::value(cell);
+            let folded = words::fold_value(cell);
             let lists = [words::OPENING, words::CLOSING, words::BALANCE];
             lists.iter().any(|list| is_among(&folded, list)).then_some(folded)
         };

@@ -1,4 +1,5 @@
-//! Gives each column of a bank's table a field: from the mapping, else from its heading, else from its values.
+//! Decides what each column of a bank's table contains. The mapping that staff have chosen comes first, then the
+//! column's heading, and then its values.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +9,7 @@ use onsale_units::currency::signs::is_sign;
 
 use self::Field::*;
 use super::header::{Heading, Sample, is_date};
-use super::words::{self, has_part, is_among};
+use super::words::{self, contains_any, is_among};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Field {
@@ -58,11 +59,11 @@ pub const AMOUNTS: &[Field] = &[Amount, AmountInverted, Credit];
 
 impl Field {
     pub fn name(self) -> &'static str {
-        FIELDS.iter().find(|it| it.0 == self).map_or(IGNORE, |it| it.1)
+        FIELDS.iter().find(|(field, _)| *field == self).map_or(IGNORE, |(_, name)| *name)
     }
 
     fn named(name: &str) -> Field {
-        FIELDS.iter().find(|it| it.1 == name).map_or(Ignore, |it| it.0)
+        FIELDS.iter().find(|(_, known)| *known == name).map_or(Ignore, |(field, _)| *field)
     }
 }
 
@@ -76,16 +77,17 @@ pub struct Column {
 }
 
 impl Column {
-    fn is_free(&self) -> bool {
+    fn is_unassigned(&self) -> bool {
         self.field == Other && !self.is_mapped
     }
 
-    pub(crate) fn is_party(&self) -> bool {
-        has_part(&self.heading.whole, words::PARTY_PARTS) && !has_part(&self.heading.whole, "typ transaction activity")
+    pub fn names_person(&self) -> bool {
+        contains_any(&self.heading.whole, words::PARTY_PARTS)
+            && !contains_any(&self.heading.whole, "typ transaction activity")
     }
 
     fn is_harmless(&self) -> bool {
-        self.is_party() || has_part(&self.heading.whole, words::HARMLESS_PARTS)
+        self.names_person() || contains_any(&self.heading.whole, words::HARMLESS_PARTS)
     }
 }
 
@@ -108,6 +110,7 @@ impl Columns {
         };
         let all = Vec::from_iter((0..sample.width()).map(column));
         let mut columns = Columns { all, is_signed: false };
+        // A mapping may use each of these groups only once.
         for fields in [DATES, AMOUNTS, &[Amount, AmountInverted, Debit], &[Balance], &[Part], &[Id], &[Account]] {
             if let [first, second, ..] = Vec::from_iter(columns.each(fields))[..] {
                 return Err(onsale_units::message!("statement.conflict", first + 1, second + 1));
@@ -116,7 +119,7 @@ impl Columns {
         columns.assign_by_heading(sample);
         columns.is_signed = columns.shows_signs(sample);
         for at in 0..columns.all.len() {
-            if columns.all[at].is_free() {
+            if columns.all[at].is_unassigned() {
                 columns.all[at].field = columns.infer(at, sample);
             }
         }
@@ -134,7 +137,7 @@ impl Columns {
         self.each(fields).next()
     }
 
-    pub(crate) fn lacks_direction(&self) -> bool {
+    pub fn lacks_direction(&self) -> bool {
         !self.is_signed && self.find(&[Direction]).is_none()
     }
 
@@ -143,9 +146,9 @@ impl Columns {
         required.filter(|it| self.find(it).is_none()).map(|it| it[0].name().into()).collect()
     }
 
-    /// Finds the free column with the best of these headings.
-    pub(crate) fn headed(&self, list: &str) -> Option<usize> {
-        list.split(' ').find_map(|name| self.all.iter().position(|it| it.is_free() && it.heading.is_among(name)))
+    /// Finds the unassigned column with the earliest heading in the list.
+    pub fn find_by_heading(&self, list: &str) -> Option<usize> {
+        list.split(' ').find_map(|name| self.all.iter().position(|it| it.is_unassigned() && it.heading.is_among(name)))
     }
 
     /// Gives a column the first of `fields`, unless another column has one of them.
@@ -156,16 +159,16 @@ impl Columns {
     }
 
     fn assign_by_heading(&mut self, sample: &Sample) {
-        self.assign(self.headed(words::DATE), DATES);
+        self.assign(self.find_by_heading(words::DATE), DATES);
         for fields in [DATES, &[ValueDate]] {
             // "Valuta" is a date in German, and a currency in Italian.
             let is_dated = |at: &usize| sample.values(*at).take(1).all(is_date);
-            self.assign(self.headed(words::VALUE_DATE).filter(is_dated), fields);
+            self.assign(self.find_by_heading(words::VALUE_DATE).filter(is_dated), fields);
         }
-        let (credit, debit) = (self.headed(words::CREDIT), self.headed(words::DEBIT));
+        let (credit, debit) = (self.find_by_heading(words::CREDIT), self.find_by_heading(words::DEBIT));
         if credit.and(debit).is_none() {
             // "Amount (debit)" is not the amount.
-            let amount = self.headed(words::AMOUNT).filter(|at| ![credit, debit].contains(&Some(*at)));
+            let amount = self.find_by_heading(words::AMOUNT).filter(|at| ![credit, debit].contains(&Some(*at)));
             self.assign(amount, &[Amount, AmountInverted, Credit, Debit]);
         }
         self.assign(credit, &[Credit, Amount, AmountInverted]);
@@ -177,13 +180,13 @@ impl Columns {
             (words::ID, Id),
             (words::ACCOUNT, Account),
         ] {
-            self.assign(self.headed(list), &[field]);
+            self.assign(self.find_by_heading(list), &[field]);
         }
         // A plain "IBAN" is the payer's, unless it comes before the date and never changes.
         let is_own = |at: &usize| {
             Some(*at) < self.find(DATES) && sample.rows.len() > 1 && BTreeSet::from_iter(sample.values(*at)).len() == 1
         };
-        self.assign(self.headed("iban").filter(is_own), &[Account]);
+        self.assign(self.find_by_heading("iban").filter(is_own), &[Account]);
     }
 
     fn shows_signs(&self, sample: &Sample) -> bool {
@@ -197,40 +200,42 @@ impl Columns {
     fn infer(&self, at: usize, sample: &Sample) -> Field {
         let (column, heading) = (&self.all[at], &self.all[at].heading);
         let has_one_amount = self.find(&[Credit]).is_none();
-        let is_status = |cell: &str| words::status(&words::value(cell)).is_some();
+        let is_status = |cell: &str| words::status(&words::fold_value(cell)).is_some();
         let names_currency = self.all.iter().any(|it| {
             (it.field == Currency && (it.is_mapped || it.heading.is_among(words::CURRENCY)))
                 || (AMOUNTS.contains(&it.field) && it.heading.currency.is_some())
         });
-        if sample.holds(at, is_date) && !has_part(&heading.stem, words::TEXT_PARTS) {
+        if sample.all_values(at, is_date) && !contains_any(&heading.stem, words::TEXT_PARTS) {
             Ignore
-        } else if has_part(&heading.whole, words::STATUS_PARTS)
+        } else if contains_any(&heading.whole, words::STATUS_PARTS)
             || heading.is_among("state stato stav stan etat result outcome")
             || is_status(&heading.stem)
         {
             Status
         } else if has_one_amount
-            && (heading.is_among(words::DIRECTION) || has_part(&heading.whole, words::DIRECTION_PARTS))
+            && (heading.is_among(words::DIRECTION) || contains_any(&heading.whole, words::DIRECTION_PARTS))
         {
             Direction
-        } else if has_part(&heading.stem, words::TEXT_PARTS) {
+        } else if contains_any(&heading.stem, words::TEXT_PARTS) {
             Text
-        } else if column.is_party() {
+        } else if column.names_person() {
             Other
         } else if !names_currency
-            && !has_part(&heading.whole, "original foreign fremd ursprung estera")
+            && !contains_any(&heading.whole, "original foreign fremd ursprung estera")
             && (heading.is_among("valuta")
-                || has_part(&heading.whole, "currency wahrung waehrung 币种")
-                || sample.holds(at, |it| {
+                || contains_any(&heading.whole, "currency wahrung waehrung 币种")
+                || sample.all_values(at, |it| {
                     (it == it.to_uppercase() && words::currency(it).is_some()) || (!it.is_ascii() && is_sign(it))
                 }))
         {
             Currency
         } else if column.is_harmless() {
             Other
-        } else if sample.holds(at, is_status) && (heading.is_among("info") || sample.values(at).any(words::is_booked)) {
+        } else if sample.all_values(at, is_status)
+            && (heading.is_among("info") || sample.values(at).any(words::is_booked))
+        {
             Status
-        } else if !self.is_signed && sample.holds(at, |it| words::direction(it).is_some()) {
+        } else if !self.is_signed && sample.all_values(at, |it| words::direction(it).is_some()) {
             Direction
         } else {
             Other
@@ -240,9 +245,9 @@ impl Columns {
     /// Handles amounts without signs. They are all credits only if no other column might say otherwise.
     fn seek_direction(&mut self, sample: &Sample) {
         let is_type = |it: &Column| {
-            it.is_free()
-                && !has_part(&it.heading.stem, "account konto customer")
-                && (has_part(&it.heading.stem, words::TYPE_PARTS) || is_among(&it.heading.stem, "art"))
+            it.is_unassigned()
+                && !contains_any(&it.heading.stem, "account konto customer")
+                && (contains_any(&it.heading.stem, words::TYPE_PARTS) || is_among(&it.heading.stem, "art"))
         };
         let mut filled = (0..self.all.len()).filter(|at| sample.values(*at).next().is_some());
         if let Some(at) = filled.find(|at| is_type(&self.all[*at])) {
@@ -251,10 +256,10 @@ impl Columns {
         }
         let is_code = |cell: &str| cell.len() <= 2 || (cell.len() <= 40 && !cell.contains(char::is_numeric));
         for (at, column) in self.all.iter_mut().enumerate() {
-            column.is_doubtful = column.is_free()
+            column.is_doubtful = column.is_unassigned()
                 && !column.is_harmless()
                 && !column.heading.is_among("no nr # id row line fee")
-                && sample.holds(at, is_code);
+                && sample.all_values(at, is_code);
         }
     }
 }

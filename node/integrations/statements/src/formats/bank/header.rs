@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 use onsale_units::currency::signs::matches_currency;
 use onsale_units::text::fold;
 
-use super::words::{self, has_part, is_among};
+use super::words::{self, contains_any, is_among};
 use crate::table::{Table, normalize_column};
 use crate::{DateOrder, money, time};
 
@@ -37,7 +37,7 @@ impl Sample {
         let mut table = Table::new(&mut text, delimiter, 3);
         let (mut lines, mut rows) = (Vec::new(), Vec::new());
         while let Ok(Some(record)) = table.next_record() {
-            let mut cells = unwrapped(record.cells.unwrap_or_default());
+            let mut cells = strip_formulas(record.cells.unwrap_or_default());
             while cells.pop_if(|it| it.is_empty()).is_some() {}
             if (1..=COLUMNS_MAX).contains(&cells.len()) {
                 lines.push(record.line);
@@ -45,11 +45,12 @@ impl Sample {
             }
         }
         let top = || rows.iter().take(TITLE_ROWS_MAX);
+        // Without a known header, take the last row of words above the first booking, or else that booking.
         let first = top().position(|it| is_known_header(it)).or_else(|| {
             let booking = top().position(|it| is_booking(it))?;
-            let width = filled(&rows[booking]);
+            let width = count_filled(&rows[booking]);
             let is_header = |row: &Vec<String>| {
-                filled(row) >= (width - 1).max(3) && !row.iter().any(|it| is_date(it) || is_number(it))
+                count_filled(row) >= (width - 1).max(3) && !row.iter().any(|it| is_date(it) || is_number(it))
             };
             Some(rows[..booking].iter().rposition(is_header).unwrap_or(booking))
         })?;
@@ -65,28 +66,27 @@ impl Sample {
 
     /// Returns a column's cells that are not blank.
     pub fn values(&self, column: usize) -> impl Iterator<Item = &str> {
-        let cells = self.rows.iter().filter_map(move |row| row.get(column));
-        cells.map(String::as_str).filter(|it| !it.is_empty())
+        self.rows.iter().filter_map(move |row| row.get(column)).map(String::as_str).filter(|it| !it.is_empty())
     }
 
-    /// Returns whether a column has values, and all of them pass.
-    pub fn holds(&self, column: usize, test: impl Fn(&str) -> bool) -> bool {
+    /// Returns false for a column without values.
+    pub fn all_values(&self, column: usize, test: impl Fn(&str) -> bool) -> bool {
         self.values(column).next().is_some() && self.values(column).all(test)
     }
 
-    /// Returns the key of the saved mapping. Without a header, the delimiter and the shape of the columns must do.
+    /// Returns the key of the saved mapping. Without a header, it depends on the delimiter and the date columns.
     pub fn layout(&self) -> String {
         if !self.header.is_empty() {
             return onsale_sheets::mapping::layout("statement", self.header.iter().map(String::as_str));
         }
-        let shape = (0..self.width()).map(|it| if self.holds(it, is_date) { "date" } else { "" });
+        let shape = (0..self.width()).map(|it| if self.all_values(it, is_date) { "date" } else { "" });
         onsale_sheets::mapping::layout(&format!("statement-{}", self.delimiter), shape)
     }
 
     /// Returns the only IBAN above the table.
     pub fn account(&self) -> Option<String> {
         let parts = self.titles.iter().flatten().flat_map(|it| it.split([':', '/', ',']));
-        only(parts.filter_map(words::iban))
+        only_distinct(parts.filter_map(words::iban))
     }
 
     /// Returns the currency above the table.
@@ -96,19 +96,19 @@ impl Sample {
 }
 
 /// Returns the only currency that is a whole value, stands beside a number, or follows "in".
-pub(crate) fn currency_in(cells: &[&String]) -> Option<String> {
+pub fn currency_in(cells: &[&String]) -> Option<String> {
     let values = cells.iter().filter_map(|it| it.rsplit(':').next()?.rsplit(" in ").next());
     let codes = values.map(|it| it.trim_matches(|letter: char| !letter.is_alphabetic()));
-    only(codes.filter(|it| *it == it.to_uppercase()).filter_map(words::currency))
+    only_distinct(codes.filter(|it| *it == it.to_uppercase()).filter_map(words::currency))
 }
 
-fn only(values: impl Iterator<Item = String>) -> Option<String> {
+fn only_distinct(values: impl Iterator<Item = String>) -> Option<String> {
     let mut distinct = BTreeSet::from_iter(values);
     distinct.pop_first().filter(|_| distinct.is_empty())
 }
 
 /// Removes the `="…"` with which banks keep a spreadsheet from changing a value.
-pub(crate) fn unwrapped(mut cells: Vec<String>) -> Vec<String> {
+pub fn strip_formulas(mut cells: Vec<String>) -> Vec<String> {
     for cell in &mut cells {
         if let Some(value) = cell.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {
             *cell = value.to_owned();
@@ -117,11 +117,11 @@ pub(crate) fn unwrapped(mut cells: Vec<String>) -> Vec<String> {
     cells
 }
 
-fn filled(row: &[String]) -> usize {
+fn count_filled(row: &[String]) -> usize {
     row.iter().filter(|it| !it.is_empty()).count()
 }
 
-pub(crate) fn is_known_header(row: &[String]) -> bool {
+pub fn is_known_header(row: &[String]) -> bool {
     if row.len() < 3 {
         return false;
     }
@@ -129,16 +129,16 @@ pub(crate) fn is_known_header(row: &[String]) -> bool {
     let has = |list| headings.iter().any(|it| it.is_among(list));
     (has(words::DATE) || has(words::VALUE_DATE))
         && (has(words::AMOUNT) || has(words::CREDIT))
-        && headings.iter().any(|it| has_part(&it.stem, words::TEXT_PARTS))
+        && headings.iter().any(|it| contains_any(&it.stem, words::TEXT_PARTS))
 }
 
 fn is_booking(row: &[String]) -> bool {
     let date = row.iter().position(|it| is_date(it));
     let has_amount = |date| (0..row.len()).any(|at| at != date && is_number(&row[at]));
-    filled(row) >= 3 && date.is_some_and(has_amount)
+    count_filled(row) >= 3 && date.is_some_and(has_amount)
 }
 
-pub(crate) fn is_date(cell: &str) -> bool {
+pub fn is_date(cell: &str) -> bool {
     let fits = |order| time::parse(cell, &TimeZone::UTC, Some(order)).is_ok();
     // A spreadsheet's day number has no decimals, unlike most amounts of that size.
     let is_amount = cell.contains(['.', ',']) && money::parse(cell, 3).is_ok();
@@ -151,7 +151,7 @@ pub fn is_number(cell: &str) -> bool {
     cell.matches(char::is_alphabetic).count() <= 3 && money::parse(digits, 3).is_ok()
 }
 
-/// A folded heading.
+/// A heading without its case, accents and punctuation.
 pub struct Heading {
     pub whole: String,
     /// Without a currency or brackets.
@@ -181,7 +181,7 @@ impl Heading {
         Heading { whole: fold(&name), stem: fold(stem), currency }
     }
 
-    pub(crate) fn is_among(&self, list: &str) -> bool {
+    pub fn is_among(&self, list: &str) -> bool {
         is_among(&self.whole, list) || is_among(&self.stem, list)
     }
 }

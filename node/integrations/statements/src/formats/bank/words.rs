@@ -1,58 +1,61 @@
-//! The headings and values that are recognised without a mapping. A word that is missing here causes a question, so a
-//! list holds only words with one meaning. All are folded (see `fold`), and headings are in order of preference.
+//! The column headings and cell values, in several languages, that are recognised in a bank's CSV export. For any
+//! other, staff are asked to map the column, so only words with one meaning are listed.
+//!
+//! Each list is separated by spaces and *folded*: "Booking Date" is `bookingdate`. The meanings that this file returns,
+//! such as `incoming` and `not_booked`, are those that staff choose from in a mapping.
 
 use onsale_units::text::{fold, words};
 
-// Whole headings.
+use crate::transfers::references::has_check_digits;
+
+// Whole headings, in order of preference.
 pub const DATE: &str = "bookingdate bookedon bookedat postingdate postdate posteddate completeddate datecompleted \
     buchungstag buchungsdatum buchung boekdatum boekingsdatum datecomptable datedecomptabilisation datedecriture \
     datacontabile datadicontabilizzazione datadiregistrazione dataregistrazione fechacontable 记账日期 入账日期 date \
     transactiondate executiondate datum auftragsdatum erfassungsdatum transaktionsdatum dateoperation datedoperation \
     transactiedatum fecha fechaoperacion data dataoperazione datatransazione 交易日期 交易时间 日期";
-pub(crate) const VALUE_DATE: &str = "valuedate valutadate valutadatum wertstellung datedevaleur datevaleur datavaluta \
+pub const VALUE_DATE: &str = "valuedate valutadate valutadatum wertstellung datedevaleur datevaleur datavaluta \
     datadivaluta datadellavaluta fechavalor valuta valeur";
-pub(crate) const AMOUNT: &str = "amount transactionamount creditdebitamount betrag transaktionsbetrag umsatz bedrag \
+pub const AMOUNT: &str = "amount transactionamount creditdebitamount betrag transaktionsbetrag umsatz bedrag \
     transactiebedrag montant montantdelatransaction importe importo importodellatransazione 交易金额 金额 value";
-pub(crate) const CREDIT: &str = "credit credits creditamount amountcredit paidin moneyin deposit deposits haben gutschrift \
+pub const CREDIT: &str = "credit credits creditamount amountcredit paidin moneyin deposit deposits haben gutschrift \
     gutschriftsbetrag eingang montantcredite accredito accrediti accreditamento importodiaccredito entrate abono \
     记账金额收入 交易金额收入 收入 收入金额 贷方金额 贷方发生额";
 pub const DEBIT: &str = "debit debits debitamount amountdebit paidout moneyout withdrawal withdrawals soll belastung \
     belastungsbetrag lastschrift ausgang montantdebite addebito addebiti debito importodiaddebito uscite cargo \
     记账金额支出 交易金额支出 支出 支出金额 借方金额 借方发生额";
-pub(crate) const PART: &str =
-    "individualamount betragdetail einzelbetrag betrageinzelzahlung sousmontant importosingolo";
-pub(crate) const BALANCE: &str = "balance runningbalance saldo saldonachbuchung kontostand solde 余额 账户余额";
+pub const PART: &str = "individualamount betragdetail einzelbetrag betrageinzelzahlung sousmontant importosingolo";
+pub const BALANCE: &str = "balance runningbalance saldo saldonachbuchung kontostand solde 余额 账户余额";
 pub const CURRENCY: &str = "currency currencycode ccy wahrung waehrung whg whrg munt devise monnaie monn moneda moneta \
     mon divisa 记账币种 币种";
 pub const ID: &str = "transactionid banktransactionid transactionno transactionnumber bookingid bankreference \
     acctsvcrref transaktionsid transaktionsnr transaktionsnummer bankreferenz zkbreferenz n°detransaction \
     nodetransaction nditransazione 交易流水号 流水号";
 pub const ACCOUNT: &str = "auftragskonto ibanauftragskonto ibankontoinhaber";
-pub(crate) const DIRECTION: &str =
-    "sh dc cd drcr crdr inout afbij sens sign segno vorzeichen debit credit isdebit iscredit";
+pub const DIRECTION: &str = "sh dc cd drcr crdr inout afbij sens sign segno vorzeichen debit credit isdebit iscredit";
 /// Headings that only occur in layouts whose debits are negative.
-pub(crate) const SIGNED_LAYOUTS: &str = "creditdebitamount auftragskonto ibanauftragskonto ibankontoinhaber auftraggeberkonto \
+pub const SIGNED_LAYOUTS: &str = "creditdebitamount auftragskonto ibanauftragskonto ibankontoinhaber auftraggeberkonto \
     wertstellungvaluta starteddate partneriban spendingcategory categorysplit transferwiseid checkorslip#";
-pub(crate) const CARD: &str =
-    "card cardid cardno cardnumber karte kartennummer carte numerodecarte carta numerodicarta";
+pub const CARD: &str = "card cardid cardno cardnumber karte kartennummer carte numerodecarte carta numerodicarta";
 
-// Parts of headings.
-pub(crate) const TEXT_PARTS: &str = "zweck remittance purpose referen description memo narrative details message text \
+// Substrings of headings.
+pub const TEXT_PARTS: &str = "zweck remittance purpose referen description memo narrative details message text \
     mitteilung beschreibung bezeichnung omschrijving mededeling libelle communication concepto causale descrizione \
     testo dettagli comunicazione riferimento 附言 用途 摘要 备注";
-pub(crate) const DIRECTION_PARTS: &str = "direction richtung sollhaben debitcredit creditdebit debitkredit debitocredito \
+pub const DIRECTION_PARTS: &str = "direction richtung sollhaben debitcredit creditdebit debitkredit debitocredito \
     belastunggutschrift gutschriftbelastung addebitoaccredito cdtdbt 借贷 收支";
-pub(crate) const STATUS_PARTS: &str = "status statut statetype estado 状态";
-pub(crate) const TYPE_PARTS: &str = "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
-/// People, whose names can be any word.
-pub(crate) const PARTY_PARTS: &str = "name naam nom payer payee party partner sender recipient beneficia customer holder \
+pub const STATUS_PARTS: &str = "status statut statetype estado 状态";
+pub const TYPE_PARTS: &str = "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
+/// Columns with the name of the payer or payee, which can be any word.
+pub const PARTY_PARTS: &str = "name naam nom payer payee party partner sender recipient beneficia customer holder \
     debtor creditor auftraggeber empfanger empfaenger begunstigt beguenstigt zahlungspflicht inhaber ordinante \
     from buyer client remitter originator absender kunde zahler emetteur mittente 户名 姓名 对方 付款人";
-pub(crate) const HARMLESS_PARTS: &str = "account konto compte conto iban bic swift bank branch filiale address adresse city \
+/// Columns that say nothing about the direction or status of a booking.
+pub const HARMLESS_PARTS: &str = "account konto compte conto iban bic swift bank branch filiale address adresse city \
     country location categor kategor label tag note notiz comment remark bemerkung subject product channel mail \
     original foreign fremd ursprung estera";
 
-// Values.
+// Cell values.
 const INCOMING: &str = "incoming inbound inflow received deposit gutschrift gutschr eingang zahlungseingang einzahlung \
     accredito entrata ingreso recibida recu ricevuto 收入 转入";
 const OUTGOING: &str = "outgoing outbound outflow sent withdrawal debit belastung lastschrift ausgang zahlungsausgang \
@@ -68,23 +71,23 @@ const NOT_BOOKED: &str = "pending pdng processing scheduled declined failed reje
     交易失败 处理中";
 const REVERSED: &str = "reversed reversal reverted returned recalled storno storniert zuruckgebucht stornato \
     ruckuberweisung rueckueberweisung ruckbuchung rueckbuchung retoure 冲正 已退回";
-pub(crate) const OPENING: &str =
+pub const OPENING: &str =
     "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
-pub(crate) const CLOSING: &str =
+pub const CLOSING: &str =
     "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
 /// No listed value is longer, so longer cells need not be folded.
 const VALUE_BYTES_MAX: usize = 60;
 
-pub(crate) fn is_among(folded: &str, list: &str) -> bool {
+pub fn is_among(folded: &str, list: &str) -> bool {
     list.split(' ').any(|word| word == folded)
 }
 
-pub(crate) fn has_part(folded: &str, parts: &str) -> bool {
+pub fn contains_any(folded: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| folded.contains(part))
 }
 
-/// Folds a cell that may be a listed value. Any other gives an empty text.
-pub fn value(cell: &str) -> String {
+/// Folds a cell, or returns an empty text if it is too long to be listed.
+pub fn fold_value(cell: &str) -> String {
     if cell.len() > VALUE_BYTES_MAX { String::new() } else { fold(cell) }
 }
 
@@ -95,7 +98,7 @@ pub fn direction(cell: &str) -> Option<&'static str> {
     let has_only = |list| !words.is_empty() && words.iter().all(|word| is_among(word, list));
     let is_incoming = cell == "+" || has(INCOMING) || has_only(INCOMING_ALONE);
     let is_outgoing = matches!(cell, "-" | "−") || has(OUTGOING) || has_only(OUTGOING_ALONE);
-    // Any further word can turn a credit round, as in "Deposit refund".
+    // Any further word can reverse the meaning, as in "Deposit refund".
     let is_neutral = |word: &String| {
         let neutral = "transfer payment sepa bank cash wire uberweisung ueberweisung per date \
             transferencia virement bonifico";
@@ -108,19 +111,19 @@ pub fn direction(cell: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns whether a cell casts doubt on an amount without a sign.
-pub(crate) fn suggests_outgoing(cell: &str) -> bool {
+/// Returns whether a cell hints that an amount without a sign is a debit.
+pub fn suggests_outgoing(cell: &str) -> bool {
     let is_doubtful = |word: &String| is_among(word, "out payout refund erstattung remboursement rimborso 退款");
     direction(cell) == Some("outgoing") || words(cell).iter().any(is_doubtful)
 }
 
 /// Returns whether a whole cell says that money went out.
-pub(crate) fn is_outgoing(folded: &str) -> bool {
+pub fn is_outgoing(folded: &str) -> bool {
     is_among(folded, OUTGOING) || (folded.len() > 1 && is_among(folded, OUTGOING_ALONE))
 }
 
-pub(crate) fn is_booked(cell: &str) -> bool {
-    is_among(&value(cell), BOOKED)
+pub fn is_booked(cell: &str) -> bool {
+    is_among(&fold_value(cell), BOOKED)
 }
 
 pub fn status(folded: &str) -> Option<&'static str> {
@@ -133,12 +136,12 @@ pub fn status(folded: &str) -> Option<&'static str> {
 }
 
 /// Recognises a title such as "Pending transactions".
-pub(crate) fn is_pending_title(title: &str) -> bool {
+pub fn is_pending_title(title: &str) -> bool {
     let nouns = "transactions payments transfers umsatze umsaetze buchungen zahlungen operations movimenti 交易";
-    let folded = value(title.trim_end_matches(':'));
-    let rest = nouns.split(' ').fold(folded, |rest, noun| rest.replace(noun, ""));
-    // An adjective may have a plural ending.
-    [&rest, rest.trim_end_matches(['e', 's'])].iter().any(|it| status(it) == Some("not_booked"))
+    let folded = fold_value(title.trim_end_matches(':'));
+    let adjective = nouns.split(' ').fold(folded, |text, noun| text.replace(noun, ""));
+    // It may have a plural ending.
+    [&adjective, adjective.trim_end_matches(['e', 's'])].iter().any(|it| status(it) == Some("not_booked"))
 }
 
 pub fn currency(text: &str) -> Option<String> {
@@ -155,11 +158,6 @@ pub fn currency(text: &str) -> Option<String> {
 /// Returns an IBAN without its spaces, if its check digits are right.
 pub fn iban(text: &str) -> Option<String> {
     let iban = text.replace(' ', "").to_ascii_uppercase();
-    let (head, tail) = iban.split_at_checked(4)?;
-    let rest = tail.chars().chain(head.chars()).try_fold(0, |rest, letter| {
-        let value = letter.to_digit(36)?;
-        Some((rest * if value < 10 { 10 } else { 100 } + value) % 97)
-    })?;
-    let has_country = matches!(head.as_bytes(), [b'A'..=b'Z', b'A'..=b'Z', b'0'..=b'9', b'0'..=b'9']);
-    (has_country && rest == 1 && (15..=34).contains(&iban.len())).then_some(iban)
+    let has_country = matches!(iban.as_bytes(), [b'A'..=b'Z', b'A'..=b'Z', b'0'..=b'9', b'0'..=b'9', ..]);
+    (has_country && (15..=34).contains(&iban.len()) && has_check_digits(&iban)).then_some(iban)
 }

@@ -1,4 +1,5 @@
-//! Adds manual entries to the book, and decides open bookings.
+//! Applies what staff do to the bank book: they enter money that they have seen on the account, and decide the
+//! bookings that a statement has left open. `book` defines shares and entries.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +11,7 @@ use onsale_units::{Message, message};
 use super::{Draft, NEAR_DAYS, is_manual, is_near};
 use crate::money::format_amount;
 use crate::transfers::days_of;
+use crate::transfers::lines::Part;
 
 /// Money that staff have seen on the account.
 pub struct ManualEntry {
@@ -32,7 +34,7 @@ pub enum Decision {
     },
     PayBack,
     Dismiss,
-    /// Undoes one of the last two. For a credit that counts, it lists the debit that takes it back.
+    /// Undoes `PayBack` or `Dismiss`. For a recorded credit, it adds an open debit that can take it back.
     Reopen,
 }
 
@@ -52,29 +54,31 @@ impl Draft<'_> {
         let (order, money, day) = (entry.order, entry.money, days_of(entry.date));
         let share = Share { order, name: entry.name.clone(), amount: money.amount };
         let decision = xxhash_rust::xxh3::xxh3_128(share.name.as_bytes());
-        if self.shares(order).any(|it| it.1.name == share.name)
+        if self.shares(order).any(|(_, old)| old.name == share.name)
             || self.latest(Key::Order { order }).any(|it| it.decision == decision)
         {
             return;
         }
         let is_equal = |it: &Share| it.amount == money.amount;
+        // The days on which the order has already got this amount.
         let booked = self
             .shares(order)
             .filter(|(it, share)| !it.sources.is_empty() && it.money.currency == money.currency && is_equal(share));
-        let mut days = Vec::from_iter(booked.map(|it| it.0.day));
-        // Staff who see the first half counted can enter the second by hand, with the same date.
-        let earlier = self.unconfirmed(order, money).into_iter();
+        let mut days = Vec::from_iter(booked.map(|(booking, _)| booking.day));
         let is_awaited = self.transfers[&order].is_awaited;
-        days.extend(
-            earlier.filter(|it| is_equal(&it.share) && !(is_awaited && is_manual(&it.share.name))).map(|it| it.day),
-        );
-        let cancelled =
-            self.latest(Key::Order { order }).filter(|it| it.status == Status::Cancelled && it.money == money);
-        let was_reversed = Vec::from_iter(cancelled.map(|it| it.day)).contains(&day);
+        for old in self.unconfirmed(order, money) {
+            // While the order is waiting, an equal manual entry may be the first of two halves.
+            if is_equal(&old.share) && !(is_awaited && is_manual(&old.share.name)) {
+                days.push(old.day);
+            }
+        }
+        let was_reversed = self
+            .latest(Key::Order { order })
+            .any(|it| (it.status, it.money, it.day) == (Status::Cancelled, money, day));
         if entry.is_dated && days.contains(&day) {
             return;
         }
-        if let Some(number) = self.listed_booking(entry) {
+        if let Some(number) = self.open_booking_for(entry) {
             return self.add_share(number, share);
         }
         let reason = if was_reversed { Reason::Returned } else { Reason::Duplicate };
@@ -87,7 +91,7 @@ impl Draft<'_> {
     }
 
     /// Returns the open booking that a manual entry evidently means.
-    fn listed_booking(&self, entry: &ManualEntry) -> Option<u32> {
+    fn open_booking_for(&self, entry: &ManualEntry) -> Option<u32> {
         let Money { currency, amount } = entry.money;
         let named = self.latest(Key::Order { order: entry.order }).find(|it| {
             let fits = match it.reason() {
@@ -103,7 +107,7 @@ impl Draft<'_> {
         named.or(only).map(|it| it.number)
     }
 
-    /// Decides an open booking. A repeated `key` changes nothing. After an error, the draft must be dropped.
+    /// Decides an open booking. `key` is an idempotency key, or 0. After an error, the draft must be dropped.
     pub fn decide(&mut self, number: u32, decision: Decision, key: u128) -> Result<(), Message> {
         let booking = self.get(number).clone();
         if key != 0 && booking.decision == key {
@@ -112,7 +116,7 @@ impl Draft<'_> {
         let reason = match (decision, booking.status) {
             (_, Status::Open { reason }) => reason,
             (Decision::Reopen, Status::Recorded) if booking.money.amount > 0 => {
-                self.list_corrections(&booking);
+                self.add_reversing_debits(&booking);
                 self.change(number, |it| it.decision = key);
                 return Ok(());
             }
@@ -127,46 +131,54 @@ impl Draft<'_> {
             }
             _ => return Err(message!("bank.decided")),
         };
-        let is_from_bank = !booking.sources.is_empty();
         match decision {
             Decision::Reopen => self.change(number, |it| it.status = Status::Open { reason }),
             Decision::PayBack => self.change(number, |it| it.status = Status::PaidBack),
             Decision::Dismiss => {
                 self.change(number, |it| it.status = Status::Dismissed);
                 // The manual entry that it repeats must not absorb another booking.
-                if let (Reason::Duplicate, &[order], true) = (reason, &booking.orders[..], is_from_bank) {
-                    self.confirm(number, (order, booking.unassigned()), u64::MAX);
+                if let (Reason::Duplicate, &[order]) = (reason, &booking.orders[..])
+                    && !booking.sources.is_empty()
+                {
+                    self.confirm(number, Part { order, amount: booking.unassigned() }, u64::MAX);
                 }
             }
             Decision::Count { order, amount } => {
                 let parts = self.divide(&booking, order, amount)?;
-                let is_held = parts.iter().all(|(order, amount)| {
-                    let pending = self
-                        .shares(*order)
-                        .filter(|(it, share)| it.status != Status::Refund && !self.is_in_event(*order, &share.name));
-                    let pending: i64 = pending.map(|it| it.1.amount).sum();
-                    *amount > 0 || self.transfers[order].held_in(booking.money.currency) + pending >= -amount
-                });
-                let may_be_refund = reason != Reason::Returned || !is_held;
-                if !(may_be_refund && self.match_refunds(number, &parts)) {
-                    if !is_held {
-                        return Err(message!("bank.not_held"));
-                    }
-                    // Staff who count a possible duplicate or a returned refund say that it is further money.
-                    let may_confirm = is_from_bank && !matches!(reason, Reason::Duplicate | Reason::Returned);
-                    for part in parts {
-                        if !(may_confirm && self.confirm(number, part, NEAR_DAYS)) {
-                            self.count(number, part);
-                        }
-                    }
-                }
+                self.count(&booking, reason, &parts)?;
             }
         }
         self.change(number, |it| it.decision = key);
         Ok(())
     }
 
-    fn list_corrections(&mut self, credit: &Booking) {
+    fn count(&mut self, booking: &Booking, reason: Reason, parts: &[Part]) -> Result<(), Message> {
+        // A debit can take back only the money that its order holds.
+        let is_held = parts.iter().all(|&Part { order, amount }| {
+            let pending = self
+                .shares(order)
+                .filter(|(it, share)| it.status != Status::Refund && !self.is_in_event(order, &share.name));
+            let pending: i64 = pending.map(|(_, share)| share.amount).sum();
+            amount > 0 || self.transfers[&order].held_in(booking.money.currency) + pending >= -amount
+        });
+        let may_be_refund = reason != Reason::Returned || !is_held;
+        if may_be_refund && self.match_refunds(booking.number, parts) {
+            return Ok(());
+        }
+        if !is_held {
+            return Err(message!("bank.not_held"));
+        }
+        // Staff who count a possible duplicate or a returned refund say that it is further money.
+        let may_confirm = !booking.sources.is_empty() && !matches!(reason, Reason::Duplicate | Reason::Returned);
+        for &part in parts {
+            if !(may_confirm && self.confirm(booking.number, part, NEAR_DAYS)) {
+                self.assign(booking.number, part);
+            }
+        }
+        Ok(())
+    }
+
+    fn add_reversing_debits(&mut self, credit: &Booking) {
         for &Share { order, amount, .. } in &credit.shares {
             let (money, status) =
                 (Money { amount: -amount, ..credit.money }, Status::Open { reason: Reason::Returned });
@@ -177,24 +189,18 @@ impl Draft<'_> {
         }
     }
 
-    fn divide(
-        &self,
-        booking: &Booking,
-        order: Option<EventOrder>,
-        amount: Option<i64>,
-    ) -> Result<Vec<(EventOrder, i64)>, Message> {
-        let (rest, sign) = (booking.unassigned().abs(), booking.money.amount.signum());
-        let amount = amount.unwrap_or(rest);
-        if !(1..=rest).contains(&amount) {
-            return Err(message!("bank.amount", format_amount(rest, booking.money.currency())));
+    fn divide(&self, booking: &Booking, order: Option<EventOrder>, amount: Option<i64>) -> Result<Vec<Part>, Message> {
+        let (unassigned, sign) = (booking.unassigned().abs(), booking.money.amount.signum());
+        let amount = amount.unwrap_or(unassigned);
+        if !(1..=unassigned).contains(&amount) {
+            return Err(message!("bank.amount", format_amount(unassigned, booking.money.currency())));
         }
         let orders = if order.is_some() { order.as_slice() } else { booking.orders.as_slice() };
         let part = |order: &EventOrder| {
             let price = self.transfers.get(order)?.price.amount;
-            Some((*order, sign * if orders.len() == 1 { amount } else { price }))
+            Some(Part { order: *order, amount: sign * if orders.len() == 1 { amount } else { price } })
         };
         let parts: Option<Vec<_>> = orders.iter().map(part).collect();
-        let parts = parts.filter(|parts| parts.iter().map(|it| it.1).sum::<i64>() == sign * amount);
-        parts.ok_or_else(|| message!("bank.order"))
+        parts.filter(|parts| Part::sum(parts) == sign * amount).ok_or_else(|| message!("bank.order"))
     }
 }

@@ -19,15 +19,9 @@ pub async fn page(cx: Context) -> Reply {
     let ids = dates.ids();
     let request = api::GetRenewalRequest { event_id: ids[0], renewal_code: code.clone() };
     let renewal = match cx.call(request).await {
-        Err(refusal) if refusal.is("HOLD_CONFIRMED") => {
-            return closed(&cx, event_id, cx.t("kinds.renewal_done")).await;
-        }
-        Err(refusal) if refusal.is("HOLD_EXPIRED") => {
-            return closed(&cx, event_id, cx.t("kinds.renewal_over")).await;
-        }
-        Err(refusal) if refusal.is("UNKNOWN_ORDER") => {
-            return closed(&cx, event_id, cx.t("kinds.renewal_none")).await;
-        }
+        Err(refusal) if refusal.is("HOLD_CONFIRMED") => return closed(&cx, event_id, cx.t("kinds.renewal_done")).await,
+        Err(refusal) if refusal.is("HOLD_EXPIRED") => return closed(&cx, event_id, cx.t("kinds.renewal_over")).await,
+        Err(refusal) if refusal.is("UNKNOWN_ORDER") => return closed(&cx, event_id, cx.t("kinds.renewal_none")).await,
         renewal => renewal?,
     };
     let (sale, plan, mut problem) = (dates.offer(&cx).await?, plan(&cx, ids[0]).await?, None);
@@ -55,15 +49,20 @@ pub async fn page(cx: Context) -> Reply {
         div.card { @for (at, place) in renewal.places.iter().enumerate() { (type_field(&cx, &sale, &plan, at, place)) } }
         div.action-bar { button.button.primary id="continue" { (cx.t("kinds.continue")) } }
     };
-    let status = if problem.is_some() { 422 } else { 200 };
     let body = html! {
         h1 { (title) }
         p.lead { (cx.tf("kinds.renewal_until", &[("time", &deadline)])) }
-        @if let Some(problem) = problem { (ui::notice(Tone::Danger, problem)) }
+        (ui::error_notice(problem.as_deref()))
         (dates.list(&cx, name))
         (cx.form(cx.path(), form))
     };
-    Page::new(&cx, title).event(event_id).narrow().step(1).status(status).show(body).await
+    Page::new(&cx, title)
+        .event(event_id)
+        .narrow()
+        .step(Progress::Tickets)
+        .rejected_if(problem.is_some())
+        .show(body)
+        .await
 }
 
 async fn closed(cx: &Context, event_id: u64, reason: &str) -> Reply {

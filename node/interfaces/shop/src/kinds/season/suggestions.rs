@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::plan::availability::Availability;
+use crate::plan::stage_distance;
 use crate::prelude::*;
 
 const PER_CATEGORY: usize = 3;
@@ -23,8 +24,6 @@ pub fn find(
     party: u32,
     wheelchair: bool,
 ) -> BTreeMap<u32, Vec<Suggestion>> {
-    // A plan without a stage is assumed to face the middle of its top edge.
-    let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |stage| (f64::from(stage.x), f64::from(stage.y)));
     // Each candidate is a distance from the stage, a category and a suggestion.
     let mut candidates = Vec::new();
     for (index, section) in (0_u32..).zip(&map.sections) {
@@ -48,10 +47,7 @@ pub fn find(
             let mut runs: Vec<_> = (row_start..)
                 .zip(row.seats.windows(party as usize))
                 .filter(|(first, run)| is_suitable(run, wheelchair) && (*first..first + party).all(is_available))
-                .map(|(first, run)| {
-                    let distances = run.iter().map(|seat| (seat.x - x).hypot(seat.y - y));
-                    (distances.sum::<f64>(), first, run)
-                })
+                .map(|(first, run)| (stage_distance(map, run), first, run))
                 .collect();
             // Keep the row's nearest run in each category.
             runs.sort_by(|(a_distance, _, a), (b_distance, _, b)| {

@@ -56,11 +56,11 @@ async fn show(cx: &Context, event: &api::Event, title: &str, error: Option<Strin
     let body = html! {
         h1 { (title) }
         (ui::event_header(cx, event))
-        @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (ui::error_notice(error.as_deref()))
         section.card { (body) }
     };
     let page = Page::new(cx, title).event(event.event_id).narrow();
-    page.status(if error.is_some() { 422 } else { 200 }).show(body).await
+    page.rejected_if(error.is_some()).show(body).await
 }
 
 impl Received<'_> {
@@ -101,7 +101,7 @@ impl Received<'_> {
 
     async fn options(&self) -> Result<Markup, Error> {
         let cx = self.cx;
-        let back = html! { p { a.button.quiet href=(self.ticket_url()) { (ui::icon("left")) (cx.t("gift.keep")) } } };
+        let back = ui::back_link(&self.ticket_url(), cx.t("gift.keep"));
         if let Some(url) = self.sign_in_url() {
             return Ok(
                 html! { p { (cx.t("gift.sign_in")) } a.button.primary.wide id="sign-in" href=(url) { (cx.t("after.continue")) } (back) },
@@ -137,7 +137,6 @@ impl Received<'_> {
         })
     }
 
-    /// Carries out the form's step, and returns the next page.
     async fn submit(&self) -> Result<String, Error> {
         let (cx, step, is_pending) = (self.cx, self.cx.value("step"), self.gift.is_pending);
         if step == "accept" {
@@ -173,7 +172,7 @@ impl Received<'_> {
                 })
                 .await?;
             }
-            _ => return Err(Error::Invalid(cx.t("after.not_possible").into())),
+            _ => return Err(cx.invalid("after.not_possible")),
         }
         Ok(format!("{}?done={step}", cx.path()))
     }
@@ -183,10 +182,10 @@ impl Received<'_> {
         let (name, document) = (cx.value("name"), cx.value("document"));
         let is_valid = |text: &str| text.contains(char::is_alphanumeric) && text.chars().count() <= NAME_MAX;
         if !is_valid(name) {
-            return Err(Error::Invalid(cx.t("checkout.holder_missing").into()));
+            return Err(cx.invalid("checkout.holder_missing"));
         }
         if self.sale.offer.real_names && !is_valid(document) {
-            return Err(Error::Invalid(cx.t("checkout.document_missing").into()));
+            return Err(cx.invalid("checkout.document_missing"));
         }
         let invitation: GiftLink = cx.unseal("ticket", cx.param("token"))?;
         let path = invitation.accepted(&self.found.order_id, &self.found.ticket).path(cx, "");

@@ -28,22 +28,22 @@ impl Default for Templates {
 }
 
 /// Returns `None` if the visitor needs a page of their own.
-pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response> {
-    let entry = &visit.entry;
+pub(super) async fn page(cx: &Context, visitor: &QueuedVisitor) -> Option<Response> {
+    let entry = &visitor.entry;
     // A page can be shared only if its position is an estimate, and it shows no attendee names or notices.
-    let is_ordinary = visit.place.is_none()
-        && visit.phase() == api::VisitorPhase::Waiting
+    let is_ordinary = visitor.place.is_none()
+        && visitor.phase() == api::VisitorPhase::Waiting
         && entry.guests.is_empty()
         && !entry.is_binding
         && cx.query_string().is_empty();
     if !is_ordinary {
         return None;
     }
-    let values = personal_values(cx, visit);
+    let values = personal_values(cx, visitor);
     let lengths: Vec<usize> = values.iter().map(String::len).collect();
     let Entry { event_id, lane, party, has_contact, .. } = *entry;
     let language = cx.language().code();
-    let room = xxh3_64(&visit.overview.room.encode_to_vec());
+    let room = xxh3_64(&visitor.overview.room.encode_to_vec());
     // A template's gaps have fixed sizes, so the lengths of the values are part of the key.
     let key = cache::key(&(event_id, lane, party, has_contact, language, room, &lengths));
     let templates = cx.state::<Templates>();
@@ -52,7 +52,7 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
         None => {
             let dummy = QueuedVisitor {
                 entry: Entry { event_id, lane, party, has_contact, ..Entry::default() },
-                overview: visit.overview.clone(),
+                overview: visitor.overview.clone(),
                 place: None,
                 now_ms: 0,
                 form_key: OnceLock::new(),
@@ -72,17 +72,17 @@ pub(super) async fn page(cx: &Context, visit: &QueuedVisitor) -> Option<Response
 }
 
 /// Returns the values that differ between the pages of one template, exactly as they appear in the HTML.
-fn personal_values(cx: &Context, visit: &QueuedVisitor) -> Vec<String> {
+fn personal_values(cx: &Context, visitor: &QueuedVisitor) -> Vec<String> {
     let mut values = vec![
         cx.param("token").to_owned(),
-        visit.form_key(cx).0.clone(),
-        format!("\"rank\":{}", visit.entry.rank),
-        format!("\"number\":{}", visit.entry.number),
-        format!("\"now_ms\":{}", visit.now_ms),
+        visitor.form_key(cx).0.clone(),
+        format!("\"rank\":{}", visitor.entry.rank),
+        format!("\"number\":{}", visitor.entry.number),
+        format!("\"now_ms\":{}", visitor.now_ms),
     ];
-    if visit.position().is_some() {
+    if visitor.position().is_some() {
         // Padding lets most positions share a template.
-        let mut markup = position_panel(cx, visit).into_string();
+        let mut markup = position_panel(cx, visitor).into_string();
         let padding = markup.len().next_multiple_of(64) - markup.len();
         markup.push_str(&" ".repeat(padding));
         values.push(markup);

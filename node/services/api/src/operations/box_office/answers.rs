@@ -1,7 +1,7 @@
 //! An event's questions and their answers.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,21 +13,21 @@ operations! {
     /// Lists the questions that the event policy asks at checkout.
     ListQuestions: GET "/v1/events/{event_id}/questions" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: EventQuestions,
     }
 
     /// Returns an order's answers. They are masked unless the caller may read personal data.
     GetAnswers: GET "/v1/events/{event_id}/orders/{order_id}/answers" {
         policy: needs(ReadOrders).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: OrderAnswers,
     }
 
     /// Adds, corrects or removes answers of an order. The buyer is not notified.
     CorrectAnswers: PATCH "/v1/events/{event_id}/orders/{order_id}/answers" {
         policy: needs(ManageOrders).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: ChangeAnswers,
         response: Applied,
     }
@@ -35,7 +35,7 @@ operations! {
     /// Returns those answers for a ticket that the event shows at the door.
     GetDoorAnswers: GET "/v1/events/{event_id}/gate/answers" {
         policy: needs(CheckTickets).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: DoorAnswersQuery,
         response: DoorAnswers,
     }

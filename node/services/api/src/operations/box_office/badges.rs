@@ -1,6 +1,7 @@
 //! Name badges.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -10,7 +11,7 @@ operations! {
     /// Returns name badges for up to 5,000 tickets as a PDF, sorted by name.
     PrintBadges: GET "/v1/events/{event_id}/badges" {
         policy: needs(ReadPersonal).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: BadgeQuery,
         output: Reply,
         docs: |docs| docs.file_response("application/pdf"),

@@ -1,7 +1,7 @@
 //! Sales, reservations and ticket printing at the box office.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -13,7 +13,7 @@ operations! {
     /// Returns the ticket types and their list prices.
     GetTariff: GET "/v1/events/{event_id}/tariff" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Tariff,
     }
 
@@ -21,7 +21,7 @@ operations! {
     /// 0.
     HoldCart: POST "/v1/events/{event_id}/counter/holds" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: CounterHold,
         response: Cart,
     }
@@ -29,7 +29,7 @@ operations! {
     /// Confirms a hold that was paid at the box office and returns its tickets. The order ID is the idempotency key.
     SellCart: POST "/v1/events/{event_id}/counter/orders" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: CounterOrder,
         response: PrintedOrder,
     }
@@ -37,7 +37,7 @@ operations! {
     /// Returns the balance of a voucher, or what a gift card can pay in this event.
     GetVoucherBalance: POST "/v1/events/{event_id}/counter/voucher" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: VoucherCode,
         response: VoucherBalance,
     }
@@ -46,21 +46,21 @@ operations! {
     /// like any hold.
     ReserveHold: PUT "/v1/events/{event_id}/holds/{hold_id}/reservation" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, hold_id: HoldId },
+        path: { event_id: SaleId, hold_id: HoldId },
         body: Reserve,
     }
 
     /// Lists the reservations that are waiting for collection, by name.
     ListReservations: GET "/v1/events/{event_id}/reservations" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Reservations,
     }
 
     /// Returns an order's tickets with their codes.
     PrintTickets: GET "/v1/events/{event_id}/orders/{order_id}/tickets" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: PrintedOrder,
     }
 
@@ -68,21 +68,21 @@ operations! {
     /// share add-ons.
     GetOrderProducts: GET "/v1/events/{event_id}/orders/{order_id}/products" {
         policy: needs(ReadOrders).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: OrderProducts,
     }
 
     /// Reissues a ticket. The old code stops working. `place` is the ticket's position in the order, starting at 1.
     ReissueTicket: POST "/v1/events/{event_id}/orders/{order_id}/tickets/{place}/reissue" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64, order_id: OrderId, place: TicketIndex },
+        path: { event_id: SaleId, order_id: OrderId, place: TicketIndex },
         response: PrintedOrder,
     }
 
     /// Sets the attendee name of a ticket. It can be set only once.
     NameHolder: PUT "/v1/events/{event_id}/orders/{order_id}/tickets/{place}/holder" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64, order_id: OrderId, place: TicketIndex },
+        path: { event_id: SaleId, order_id: OrderId, place: TicketIndex },
         body: Holder,
         response: PrintedOrder,
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use onsale_tickets::bundle::{Kit, Listed};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,7 @@ operations! {
     /// Returns the offline bundle in pages, with buyers' names, and then only its changes.
     GetDoorUpdate: GET "/v1/events/{event_id}/gate/updates" {
         policy: needs(CheckTickets).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: DoorQuery,
         response: DoorUpdate,
         output: Reply,

@@ -1,7 +1,7 @@
 //! Exchanges at the counter.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ operations! {
     /// Previews an exchange at the counter.
     QuoteExchange: POST "/v1/events/{event_id}/orders/{order_id}/exchange/quote" {
         policy: needs(SellAtCounter).recorded(Recording::Quiet),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: CounterExchange,
         response: CounterQuote,
     }
@@ -23,7 +23,7 @@ operations! {
     /// order's ID is the idempotency key.
     ExchangeTickets: POST "/v1/events/{event_id}/orders/{order_id}/exchange" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: CounterExchange,
         response: Exchanged,
     }
@@ -56,7 +56,7 @@ pub struct CounterExchange {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OtherEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub hold_id: String,
     /// The cart's total in minor units.
     pub total: i64,
@@ -65,6 +65,6 @@ pub struct OtherEvent {
 /// The new order.
 #[derive(Serialize, JsonSchema)]
 pub struct Exchanged {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: String,
 }

@@ -1,7 +1,7 @@
 //! Leases: seats that a box office sells offline.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 
 use crate::operation::{needs, operations};
 use crate::requests;
@@ -11,14 +11,14 @@ operations! {
     /// Lists the blocks of seats that are leased to offline box offices.
     ListLeases: GET "/v1/events/{event_id}/leases" {
         policy: needs(ReadOrders).own_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: LeaseList,
     }
 
     /// Leases seats to a box office, and returns their tickets.
     TakeLease: POST "/v1/events/{event_id}/leases" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: requests::TakeLease,
         response: Leased,
     }
@@ -26,7 +26,7 @@ operations! {
     /// Reports which tickets of a lease were sold.
     ReportLease: POST "/v1/events/{event_id}/leases/{order_id}/report" {
         policy: needs(ManageOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: requests::ReportLease,
         response: LeaseList,
     }
@@ -34,7 +34,7 @@ operations! {
     /// Ends a lease without its final report.
     EndLease: POST "/v1/events/{event_id}/leases/{order_id}/end" {
         policy: needs(ManageEvents),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: requests::EndLease,
         response: LeaseList,
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,21 +23,21 @@ operations! {
     /// Lists what happened to an order, who did it, and which messages went out.
     GetTimeline: GET "/v1/events/{event_id}/orders/{order_id}/timeline" {
         policy: needs(ReadOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: Timeline,
     }
 
     /// Returns an order's receipt, with its tax by rate and its payments at the counter.
     GetReceipt: GET "/v1/events/{event_id}/orders/{order_id}/receipt" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: OrderReceipt,
     }
 
     /// Returns the buyer's contact details.
     GetContact: GET "/v1/events/{event_id}/orders/{order_id}/contact" {
         policy: needs(ReadPersonal).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: OrderContact,
     }
 
@@ -45,7 +45,7 @@ operations! {
     /// again. A new email address moves the whole purchase, and replaces its codes.
     CorrectContact: PATCH "/v1/events/{event_id}/orders/{order_id}/contact" {
         policy: needs(ManageOrders).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: ContactDetails,
         response: Applied,
     }
@@ -53,14 +53,14 @@ operations! {
     /// Sends the buyer the order's tickets again. Their codes stay the same.
     ResendOrder: POST "/v1/events/{event_id}/orders/{order_id}/resend" {
         policy: needs(ManageOrders).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: Applied,
     }
 
     /// Transfers a ticket and emails it to its recipient, if the event policy allows that.
     TransferTicket: POST "/v1/events/{event_id}/orders/{order_id}/tickets/{place}/transfer" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, order_id: OrderId, place: TicketIndex },
+        path: { event_id: SaleId, order_id: OrderId, place: TicketIndex },
         body: TicketRecipient,
         response: PrintedOrder,
     }
@@ -68,7 +68,7 @@ operations! {
     /// Links a ticket to a wristband or card.
     LinkMedium: PUT "/v1/events/{event_id}/orders/{order_id}/tickets/{place}/medium" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, order_id: OrderId, place: TicketIndex },
+        path: { event_id: SaleId, order_id: OrderId, place: TicketIndex },
         body: TicketMedium,
         response: PrintedOrder,
     }
@@ -80,7 +80,7 @@ pub struct OrderContact {
     /// Whether the event sends email.
     pub is_sending: bool,
     /// The events of a season ticket. Its first event lists all of them, and the others list only the first.
-    pub season_event_ids: Vec<u64>,
+    pub season_event_ids: Vec<SaleId>,
 }
 
 /// In a request, a missing field stays as it is, and an empty one is removed.
@@ -126,7 +126,7 @@ pub struct TicketMedium {
 #[serde(deny_unknown_fields)]
 pub struct OpenOrderSearch {
     /// Defaults to all events that have a replica on this node.
-    pub event: Option<u64>,
+    pub event: Option<SaleId>,
     /// An order ID, a part of a transfer's reference or, with access to personal data, a name, email address or phone
     /// number.
     pub q: Option<String>,
@@ -140,7 +140,7 @@ pub struct OpenOrders {
 
 #[derive(Serialize, JsonSchema)]
 pub struct OpenOrder {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub event: String,
     pub order_id: String,
     /// Masked for a caller without access to personal data, as is `email`.
@@ -282,7 +282,7 @@ pub enum Kind {
 
 #[derive(Serialize, JsonSchema)]
 pub struct RelatedOrder {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: String,
 }
 
@@ -293,7 +293,7 @@ impl Step {
 }
 
 impl RelatedOrder {
-    pub fn new(event_id: u64, order: OrderId) -> RelatedOrder {
+    pub fn new(event_id: SaleId, order: OrderId) -> RelatedOrder {
         RelatedOrder { event_id, order_id: id_text(order.0) }
     }
 }

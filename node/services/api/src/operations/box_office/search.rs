@@ -1,7 +1,7 @@
 //! Searches the node's index for orders and holds, and cancels or releases them on a partner's behalf.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 
 use crate::operation::{needs, operations};
 use crate::requests::SearchQuery;
@@ -40,14 +40,14 @@ operations! {
     /// regardless of the event policy.
     CancelOrder: POST "/v1/events/{event_id}/orders/{order_id}/cancel" {
         policy: needs(ManageOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: Applied,
     }
 
     /// Releases a hold on behalf of the partner that placed it.
     ReleaseHold: POST "/v1/events/{event_id}/holds/{hold_id}/release" {
         policy: needs(ManageOrders).or_agent(),
-        path: { event_id: u64, hold_id: HoldId },
+        path: { event_id: SaleId, hold_id: HoldId },
         response: Applied,
     }
 }

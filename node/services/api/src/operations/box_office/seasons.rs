@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ operations! {
     /// Returns the events of this event's season, and the progress of its renewals.
     GetSeason: GET "/v1/events/{event_id}/season" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: SeasonSummary,
     }
 
@@ -23,7 +23,7 @@ operations! {
     /// change the deadline, or after adding events.
     OfferRenewals: POST "/v1/events/{event_id}/season/renewals" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: OpenRenewals,
         response: RenewalReport,
     }
@@ -31,7 +31,7 @@ operations! {
     /// Holds the same seats in all events of the season that have not started.
     HoldSeason: POST "/v1/events/{event_id}/season/holds" {
         policy: needs(SellAtCounter).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: SeasonHold,
         response: SeasonCart,
     }
@@ -39,7 +39,7 @@ operations! {
     /// Releases the hold of a season ticket in all events.
     ReleaseSeason: POST "/v1/events/{event_id}/season/holds/{hold_id}/release" {
         policy: needs(SellAtCounter).all_orders(),
-        path: { event_id: u64, hold_id: HoldId },
+        path: { event_id: SaleId, hold_id: HoldId },
         response: ReleasedSeason,
     }
 
@@ -47,7 +47,7 @@ operations! {
     /// has this event's share of the price.
     SellSeason: POST "/v1/events/{event_id}/season/orders" {
         policy: needs(SellAtCounter).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: CounterOrder,
         response: PrintedOrder,
     }
@@ -55,7 +55,7 @@ operations! {
     /// Returns the events of a season ticket, and its offer of renewal.
     GetSeasonOrder: GET "/v1/events/{event_id}/orders/{order_id}/season" {
         policy: needs(SellAtCounter).or_agent(),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: SeasonOrder,
     }
 }
@@ -84,7 +84,7 @@ pub struct SeasonEvent {
 
 #[derive(Serialize, JsonSchema)]
 pub struct Date {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     pub starts_at: Option<String>,
 }
@@ -121,7 +121,7 @@ pub struct SeasonOrderPart {
 pub struct OrderRenewal {
     /// The new season, and one of its events.
     pub season: String,
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub until: String,
     pub renewal_code: String,
     pub is_renewed: bool,
@@ -148,7 +148,7 @@ pub struct SeasonHold {
 #[derive(Default, Serialize, JsonSchema)]
 pub struct SeasonCart {
     pub hold_id: String,
-    pub event_ids: Vec<u64>,
+    pub event_ids: Vec<SaleId>,
     pub places: Vec<String>,
     /// The price for all events, in minor units.
     pub total: i64,
@@ -161,7 +161,7 @@ pub struct SeasonCart {
 #[derive(Serialize, JsonSchema)]
 pub struct ReleasedSeason {
     /// The events in which the hold was released.
-    pub event_ids: Vec<u64>,
+    pub event_ids: Vec<SaleId>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -190,7 +190,7 @@ pub struct RenewalReport {
 #[derive(Serialize, JsonSchema)]
 pub struct UnavailableSeat {
     /// The old order.
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub order_id: String,
     pub place: String,
 }

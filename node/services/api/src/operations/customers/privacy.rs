@@ -1,6 +1,7 @@
 //! An event's privacy settings, and finding, exporting and erasing a person's data.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::{ChangePrivacy, ErasureQuery, SubjectQuery};
@@ -10,14 +11,14 @@ operations! {
     /// Returns an event's personal data purposes, retention periods and entry counts.
     GetPrivacy: GET "/v1/events/{event_id}/privacy" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Privacy,
     }
 
     /// Changes purposes, retention periods and real-name entry. A shorter period also applies to existing data.
     ChangePrivacyTerms: PATCH "/v1/events/{event_id}/privacy" {
         policy: needs(ManagePersonal),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: ChangePrivacy,
         response: Privacy,
     }

@@ -1,6 +1,7 @@
 //! The partners that may sell an event.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::agents::{self, EventSellers, SellerScope, SellerTerms};
 use crate::operation::{needs, operations};
@@ -9,7 +10,7 @@ operations! {
     /// Lists who may sell the event, with allotments and commissions.
     ListSellers: GET "/v1/events/{event_id}/sellers" {
         policy: needs(ReadPartners),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: EventSellers,
     }
 
@@ -17,7 +18,7 @@ operations! {
     /// `Onsale-Sellers`: `invited` or `all`.
     RestrictSellers: PUT "/v1/events/{event_id}/sellers" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: SellerScope,
         body: agents::RestrictSellers,
     }
@@ -25,7 +26,7 @@ operations! {
     /// Invites a partner to the event or its series, and sets its allotment and commission.
     InviteSeller: PUT "/v1/events/{event_id}/sellers/{partner_id}" {
         policy: needs(ManageEvents),
-        path: { event_id: u64, partner_id: u32 },
+        path: { event_id: SaleId, partner_id: u32 },
         query: SellerScope,
         body: SellerTerms,
     }
@@ -33,7 +34,7 @@ operations! {
     /// Withdraws a partner's invitation to the event or its series.
     WithdrawSeller: DELETE "/v1/events/{event_id}/sellers/{partner_id}" {
         policy: needs(ManageEvents),
-        path: { event_id: u64, partner_id: u32 },
+        path: { event_id: SaleId, partner_id: u32 },
         query: SellerScope,
     }
 }

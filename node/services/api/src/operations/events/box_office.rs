@@ -1,6 +1,7 @@
 //! Simulated buyers for an event in test mode.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::Rehearsal;
@@ -10,7 +11,7 @@ operations! {
     /// one.
     SimulateBuyers: POST "/v1/events/{event_id}/rehearsal" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Rehearsal,
     }
 }

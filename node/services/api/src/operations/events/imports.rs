@@ -1,6 +1,7 @@
 //! Imports of spreadsheets.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::imports::{ImportList, ImportQuery, ImportReport, PastImport, SeatListQuery};
 use crate::operation::{Id, Recording, needs, operations};
@@ -10,7 +11,7 @@ operations! {
     /// Imports all rows of a spreadsheet or none, and skips those that were imported before.
     ImportFile: POST "/v1/events/{event_id}/imports" {
         policy: needs(ManageEvents).large_body(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: ImportQuery,
         file: [CSV, XLSX],
         response: ImportReport,
@@ -19,7 +20,7 @@ operations! {
     /// Previews an import, and lists its errors by row.
     CheckImport: POST "/v1/events/{event_id}/imports/check" {
         policy: needs(ManageEvents).large_body().recorded(Recording::Quiet),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: ImportQuery,
         file: [CSV, XLSX],
         response: ImportReport,
@@ -28,7 +29,7 @@ operations! {
     /// Lists an event's imports, except those of promo codes.
     ListImports: GET "/v1/events/{event_id}/imports" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: ImportList,
     }
 
@@ -36,7 +37,7 @@ operations! {
     /// older membership cards stay.
     UndoImport: POST "/v1/events/{event_id}/imports/{import_id}/undo" {
         policy: needs(ManageEvents),
-        path: { event_id: u64, import_id: Id },
+        path: { event_id: SaleId, import_id: Id },
         response: PastImport,
     }
 

@@ -1,6 +1,7 @@
 //! Events, from their creation to their deletion.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +32,7 @@ operations! {
     /// Returns an event with its phase, counts and rules.
     GetEvent: GET "/v1/events/{event_id}" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: ShowQuery,
         response: responses::EventSummary,
     }
@@ -39,7 +40,7 @@ operations! {
     /// Changes an event's details. A new date or venue notifies its buyers and offers them a refund.
     ChangeEvent: PATCH "/v1/events/{event_id}" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: requests::ChangeEvent,
         response: responses::ChangedEvent,
     }
@@ -47,13 +48,13 @@ operations! {
     /// Deletes an event that has no orders.
     DeleteEvent: DELETE "/v1/events/{event_id}" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
     }
 
     /// Returns the sections, rows and seats. Supports If-None-Match.
     GetLayout: GET "/v1/events/{event_id}/layout" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: LayoutQuery,
         response: EventLayout,
     }
@@ -61,14 +62,14 @@ operations! {
     /// Returns the seating plan in the format from which events are created.
     GetPlan: GET "/v1/events/{event_id}/plan" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::PlanFile,
     }
 
     /// Streams the seat changes after a revision.
     WatchSeats: GET "/v1/events/{event_id}/changes" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: ChangesQuery,
         output: Reply,
         docs: |docs| docs.streams::<responses::Changes>("changes"),
@@ -77,14 +78,14 @@ operations! {
     /// Returns diagnostic information about this node's replica of the event.
     InspectReplica: GET "/v1/events/{event_id}/observe" {
         policy: needs(ReadNodes),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Belief,
     }
 
     /// Returns the whole state of this node's replica, for audits.
     DumpReplica: POST "/v1/events/{event_id}/dump" {
         policy: needs(DumpSales),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         output: Reply,
         docs: |docs| docs.file_response("application/x-protobuf"),
     }
@@ -92,7 +93,7 @@ operations! {
     /// Puts the event on sale.
     OpenSale: POST "/v1/events/{event_id}/open" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: OpenQuery,
         response: Applied,
     }
@@ -100,41 +101,41 @@ operations! {
     /// Pauses the sale.
     PauseSale: POST "/v1/events/{event_id}/pause" {
         policy: needs(PauseSales),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Applied,
     }
 
     /// Resumes a paused sale.
     ResumeSale: POST "/v1/events/{event_id}/resume" {
         policy: needs(PauseSales),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Applied,
     }
 
     /// Closes the sale.
     CloseSale: POST "/v1/events/{event_id}/close" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Applied,
     }
 
     /// Resets the sales of an event in test mode and puts it on sale again.
     ReopenSale: POST "/v1/events/{event_id}/reopen" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Applied,
     }
 
     /// Unfreezes a sale, skipping the command that caused the error.
     UnfreezeSale: POST "/v1/events/{event_id}/release" {
         policy: needs(ManageNodes),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
     }
 
     /// Sets the note for the box office.
     SetNote: PUT "/v1/events/{event_id}/note" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Note,
         response: Applied,
     }
@@ -142,7 +143,7 @@ operations! {
     /// Changes hold times, limits and quotas. Omitted ones stay as they are.
     SetRules: PUT "/v1/events/{event_id}/rules" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: ChangeRules,
         response: Applied,
     }

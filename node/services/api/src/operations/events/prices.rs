@@ -1,6 +1,7 @@
 //! An event's price list and revenue. A price list is sent as a TOML file in the body.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +28,7 @@ operations! {
     /// Validates a price list against the event's seating plan.
     CheckEventPrices: POST "/v1/events/{event_id}/prices/check" {
         policy: needs(ManageEvents).recorded(Recording::Quiet),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: ["text/plain"],
         response: Report,
     }
@@ -36,7 +37,7 @@ operations! {
     /// budgets.
     ExplainEventPrices: POST "/v1/events/{event_id}/prices/explain" {
         policy: needs(ManageEvents).recorded(Recording::Quiet),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: ["text/plain"],
         response: onsale_prices::Quote,
         docs: |docs| docs.query::<Question>(),
@@ -45,7 +46,7 @@ operations! {
     /// Returns the current price list or an earlier version. Codes and comments require `events:manage`.
     GetPrices: GET "/v1/events/{event_id}/prices" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: PricesQuery,
         response: responses::Prices,
     }
@@ -53,7 +54,7 @@ operations! {
     /// Sets the price list from a TOML file. It applies to new holds.
     SetPrices: PUT "/v1/events/{event_id}/prices" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: ["text/plain"],
         response: responses::Applied,
     }
@@ -61,7 +62,7 @@ operations! {
     /// Returns the revenue from paid orders.
     GetEarnings: GET "/v1/events/{event_id}/earnings" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Earnings,
     }
 }

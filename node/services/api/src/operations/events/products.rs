@@ -1,6 +1,7 @@
 //! What an event sells.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::products::{EventFromProducts, ProductEdits, ProductList};
@@ -11,14 +12,14 @@ operations! {
     /// Lists what an event sells: names, kinds, capacities, prices, validity and requirements.
     ListProducts: GET "/v1/events/{event_id}/products" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: ProductList,
     }
 
     /// Adds, changes and removes products, or previews that. Other settings and comments are kept.
     EditProducts: POST "/v1/events/{event_id}/products" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: ProductEdits,
         response: Revised,
     }

@@ -1,6 +1,7 @@
 //! The state of an event's seats, and their blocking.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -12,7 +13,7 @@ operations! {
     /// Returns the state of every seat at one revision.
     GetSeats: GET "/v1/events/{event_id}/seats" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: SeatsQuery,
         response: responses::Seats,
     }
@@ -20,7 +21,7 @@ operations! {
     /// Blocks available seats, which takes them off sale.
     BlockSeats: POST "/v1/events/{event_id}/block" {
         policy: needs(ManageEvents).large_body(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: SeatList,
         response: Applied,
     }
@@ -28,7 +29,7 @@ operations! {
     /// Puts blocked seats back on sale.
     UnblockSeats: POST "/v1/events/{event_id}/unblock" {
         policy: needs(ManageEvents).large_body(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: SeatList,
         response: Applied,
     }
@@ -36,7 +37,7 @@ operations! {
     /// Lists the blocked seats by purpose.
     ListBlockedSeats: GET "/v1/events/{event_id}/blocked" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Blocked,
     }
 }

@@ -1,6 +1,7 @@
 //! An event's time slots.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +12,7 @@ operations! {
     /// Lists the time slots of one day.
     ListSlots: GET "/v1/events/{event_id}/slots" {
         policy: needs(ReadEvents).or_agent(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: SlotQuery,
         response: SlotList,
     }

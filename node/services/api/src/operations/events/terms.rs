@@ -1,6 +1,7 @@
 //! An event's *terms*: its price list, policy and sales window.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{Recording, needs, operations};
 use crate::terms::{ChangeTerms, Terms, TermsCheck, TermsPreview, TermsSaved};
@@ -9,14 +10,14 @@ operations! {
     /// Returns the price list and the policy, as text and as JSON, and the sales window.
     GetTerms: GET "/v1/events/{event_id}/terms" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Terms,
     }
 
     /// Merges edits into the saved terms, and keeps other settings and comments. It is safe to repeat.
     SaveTerms: PATCH "/v1/events/{event_id}/terms" {
         policy: needs(ManageEvents).large_body().hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: [],
         response: TermsSaved,
         docs: |docs| docs.body::<ChangeTerms>(),
@@ -25,7 +26,7 @@ operations! {
     /// Lists the errors and conflicts that would prevent edits from being saved.
     CheckTerms: POST "/v1/events/{event_id}/terms/check" {
         policy: needs(ManageEvents).large_body().recorded(Recording::Quiet),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: [],
         response: TermsCheck,
         docs: |docs| docs.body::<ChangeTerms>(),
@@ -34,7 +35,7 @@ operations! {
     /// Returns the edited files, and the price, refunds and entry of an example order under them.
     PreviewTerms: POST "/v1/events/{event_id}/terms/preview" {
         policy: needs(ManageEvents).large_body().recorded(Recording::Quiet),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: [],
         response: TermsPreview,
         docs: |docs| docs.body::<ChangeTerms>(),

@@ -1,6 +1,7 @@
 //! An event's waiting room, which the API calls a *queue*, and the keys that sign the passes of admitted visitors.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::queue_evidence::Evidence;
@@ -12,14 +13,14 @@ operations! {
     /// Returns the waiting room's status and statistics.
     GetQueue: GET "/v1/events/{event_id}/queue" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Queue,
     }
 
     /// Enables the waiting room of an announced event. The event goes on sale when the waiting room opens.
     EnableQueue: POST "/v1/events/{event_id}/queue" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: requests::EnableQueue,
         response: Applied,
     }
@@ -27,7 +28,7 @@ operations! {
     /// Sets the admission limits, and pauses or closes the waiting room.
     SetQueue: PUT "/v1/events/{event_id}/queue" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: QueueSettings,
         response: Applied,
     }
@@ -35,7 +36,7 @@ operations! {
     /// Changes the lobby time and the opening time.
     RescheduleQueue: PUT "/v1/events/{event_id}/queue/times" {
         policy: needs(ManageEvents).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: MoveQueue,
         response: Applied,
     }
@@ -43,7 +44,7 @@ operations! {
     /// Switches fairness or high demand on or off, or sets the message to visitors.
     SetQueueOptions: PUT "/v1/events/{event_id}/queue/options" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: QueueOptions,
         response: Applied,
     }
@@ -51,7 +52,7 @@ operations! {
     /// Submits the public random value (beacon) that the shuffle is waiting for.
     SetBeacon: PUT "/v1/events/{event_id}/queue/beacon" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Beacon,
         response: Applied,
     }
@@ -59,7 +60,7 @@ operations! {
     /// Removes a visitor from the waiting room. The reason appears in the evidence.
     RemoveVisitor: POST "/v1/events/{event_id}/queue/removals" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: requests::RemoveVisitor,
         response: Applied,
     }
@@ -67,14 +68,14 @@ operations! {
     /// Starts or stops trusting a partner's signing key for this event.
     SetTrust: PUT "/v1/events/{event_id}/queue/trust" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Trust,
     }
 
     /// Returns the signed evidence of the shuffle.
     GetQueueEvidence: GET "/v1/events/{event_id}/queue/evidence" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: Evidence,
         output: Reply,
     }
@@ -82,7 +83,7 @@ operations! {
     /// Lists the parties that wait for tickets of an event without a waiting room.
     GetWaitingList: GET "/v1/events/{event_id}/waiting-list" {
         policy: needs(ReadPersonal),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: WaitingList,
     }
 

@@ -1,6 +1,7 @@
 //! Previews of an event's emails, and test messages.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::{EmailPart, EmailQuery, TestMessage};
@@ -10,7 +11,7 @@ operations! {
     /// Lists the event's outgoing emails, and reports whether they are being sent.
     ListEmails: GET "/v1/events/{event_id}/emails" {
         policy: needs(ReadPersonal).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: EmailQuery,
         response: EmailList,
     }
@@ -18,7 +19,7 @@ operations! {
     /// Returns an email as it would be sent now, or one of its attachments.
     GetEmailPart: GET "/v1/events/{event_id}/emails/{sequence}" {
         policy: needs(ReadPersonal).all_orders(),
-        path: { event_id: u64, sequence: u32 },
+        path: { event_id: SaleId, sequence: u32 },
         query: EmailPart,
         output: Reply,
         docs: |docs| docs.file_response("text/html").file_response("application/pdf").file_response("text/calendar"),

@@ -1,6 +1,7 @@
 //! The accounting report.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +22,7 @@ operations! {
     /// Returns the event's part of the accounting report, by day and in minor units.
     GetRevenue: GET "/v1/events/{event_id}/revenue" {
         policy: needs(ReadMoney).or_former_organiser(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: RevenueQuery,
         response: DailyRevenue,
     }

@@ -1,6 +1,7 @@
 //! Payments by an organiser's own agents.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::agents::AgentPayment;
 use crate::operation::{needs, operations};
@@ -10,7 +11,7 @@ operations! {
     /// Records that an organiser's own agent has paid it.
     RecordAgentPayment: POST "/v1/events/{event_id}/agent-payments" {
         policy: needs(Refund),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: AgentPayment,
         response: Applied,
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_statements::statement::Reading;
 use onsale_units::Message;
 use schemars::JsonSchema;
@@ -16,7 +16,7 @@ operations! {
     /// Lists awaited bank transfers, or finds one by its reference.
     ListBankTransfers: GET "/v1/events/{event_id}/bank-transfers" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: BankTransferSearch,
         response: BankTransfers,
     }
@@ -24,7 +24,7 @@ operations! {
     /// Pays orders from a bank statement, and skips the bookings that were recorded before.
     UploadEventStatement: POST "/v1/events/{event_id}/bank-transfers/statement" {
         policy: needs(Refund).large_body().all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: StatementOptions,
         file: [CSV, XLSX, "application/xml"],
         response: StatementResult,
@@ -33,7 +33,7 @@ operations! {
     /// Records money that has arrived for a bank transfer.
     RecordBankReceipt: POST "/v1/events/{event_id}/bank-transfers/{order_id}/receipts" {
         policy: needs(Refund),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: BankReceipt,
         response: BankTransfer,
     }
@@ -140,7 +140,7 @@ pub struct StatementResult {
     /// The file's bookings that are on the list of open bookings.
     pub open: u32,
     /// The events that did not answer. Upload the file again to pay their orders.
-    pub unread_events: Vec<u64>,
+    pub unread_events: Vec<SaleId>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -233,7 +233,7 @@ pub struct BankBooking {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct BookingOrder {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub event_name: String,
     pub order_id: String,
     pub reference: String,
@@ -248,7 +248,7 @@ pub struct BookingDecision {
     /// Defaults to the key's organiser, or the only one.
     pub organiser: Option<String>,
     /// With `order_id`, the order to count it for or against. Defaults to the suggested one.
-    pub event_id: Option<u64>,
+    pub event_id: Option<SaleId>,
     pub order_id: Option<String>,
     /// Minor units, without a sign, to count only a part. The rest stays open.
     pub amount: Option<i64>,

@@ -1,7 +1,7 @@
 //! An organiser's gift cards.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 
 use crate::gift_cards::{ChangeGiftCard, ConvertedVouchers, GiftCard, GiftCardList, GiftCardQuery, GiftCardRefund};
 use crate::operation::{needs, operations};
@@ -36,14 +36,14 @@ operations! {
     /// Turns the event's vouchers into gift cards with the same codes.
     ConvertVouchers: POST "/v1/events/{event_id}/vouchers/convert" {
         policy: needs(Refund).all_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: ConvertedVouchers,
     }
 
     /// Voids tickets, and refunds them in full to a new gift card.
     RefundToGiftCard: POST "/v1/events/{event_id}/orders/{order_id}/gift-card-refund" {
         policy: needs(Refund),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: TakeBack,
         response: GiftCardRefund,
     }

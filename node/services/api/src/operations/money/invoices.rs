@@ -1,7 +1,7 @@
 //! Invoices, receipts and credit notes.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -47,14 +47,14 @@ operations! {
     /// Lists an order's invoices, also in test mode and while its bank transfer is awaited.
     ListOrderInvoices: GET "/v1/events/{event_id}/orders/{order_id}/invoices" {
         policy: needs(ReadOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: OrderInvoices,
     }
 
     /// Returns one of an order's documents as a PDF.
     PrintOrderInvoice: GET "/v1/events/{event_id}/orders/{order_id}/invoices/{invoice_id}/pdf" {
         policy: needs(ReadPersonal),
-        path: { event_id: u64, order_id: OrderId, invoice_id: String },
+        path: { event_id: SaleId, order_id: OrderId, invoice_id: String },
         output: Reply,
         docs: |docs| docs.file_response(PDF),
     }
@@ -122,7 +122,7 @@ pub struct ListedInvoice {
     /// The date at the venue.
     pub issued_on: String,
     pub kept_until: String,
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub event: String,
     pub order_id: String,
     /// The name and address are masked unless the caller may read personal data.

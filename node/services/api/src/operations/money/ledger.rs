@@ -1,7 +1,7 @@
 //! An event's ledger, and the money that it owes to buyers.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,14 +14,14 @@ operations! {
     /// Returns the balance of each ledger account.
     GetBalances: GET "/v1/events/{event_id}/ledger" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Balances,
     }
 
     /// Lists ledger postings, up to 1,000 at a time.
     ListPostings: GET "/v1/events/{event_id}/ledger/postings" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: Page,
         response: responses::PostingList,
     }
@@ -29,7 +29,7 @@ operations! {
     /// Returns the ledger's side of a reconciliation, with one line per order.
     ExportMovements: GET "/v1/events/{event_id}/ledger/movements" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: Collected,
         output: Reply,
         docs: |docs| docs.file_response("application/x-ndjson"),
@@ -38,7 +38,7 @@ operations! {
     /// Records a money transfer that is not part of an order.
     RecordTransfer: POST "/v1/events/{event_id}/ledger/transfers" {
         policy: needs(KeepBooks),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: BookTransfer,
         response: Applied,
     }
@@ -46,7 +46,7 @@ operations! {
     /// Closes a settlement period.
     ClosePeriod: POST "/v1/events/{event_id}/ledger/close" {
         policy: needs(KeepBooks).hashed(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Period,
         response: Applied,
     }
@@ -54,7 +54,7 @@ operations! {
     /// States whether the platform or the organiser holds a payment account or an IBAN.
     SetHolder: POST "/v1/events/{event_id}/ledger/holders" {
         policy: needs(KeepBooks),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: SetAccountHolder,
         response: responses::HolderChange,
     }
@@ -62,7 +62,7 @@ operations! {
     /// Lists unpaid refunds, vouchers and resale profits, up to 1,000 at a time.
     ListDebts: GET "/v1/events/{event_id}/debts" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: DebtQuery,
         response: responses::DebtList,
     }
@@ -70,7 +70,7 @@ operations! {
     /// Records that money owed to a buyer was paid.
     MarkDebtPaid: POST "/v1/events/{event_id}/debts/{debt_id}/paid" {
         policy: needs(KeepBooks),
-        path: { event_id: u64, debt_id: Id },
+        path: { event_id: SaleId, debt_id: Id },
         body: DebtPaid,
         response: Applied,
     }
@@ -78,7 +78,7 @@ operations! {
     /// Records that a counter or a shop paid a refund to the buyer.
     MarkRefundPaid: POST "/v1/events/{event_id}/orders/{order_id}/refund-paid" {
         policy: needs(ManageOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: RefundPaid,
         response: Applied,
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -68,14 +69,14 @@ operations! {
     /// Lists the payment accounts that an event offers, and those that hold its payments.
     GetEventAccounts: GET "/v1/events/{event_id}/payment-accounts" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: EventAccounts,
     }
 
     /// Chooses the payment accounts that an event offers. Existing payments keep their accounts.
     BindEventAccounts: PUT "/v1/events/{event_id}/payment-accounts" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: BindAccounts,
     }
 }
@@ -138,7 +139,7 @@ pub struct AccountRemoval {
     pub unfinished_payments: u64,
     /// Paid orders of events that are not archived.
     pub paid_orders: u64,
-    pub unavailable_events: Vec<u64>,
+    pub unavailable_events: Vec<SaleId>,
 }
 
 /// Creates or changes an account. What is omitted stays as it is.

@@ -1,7 +1,7 @@
 //! Payment providers' webhooks and pages, and an event's payments.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -60,14 +60,14 @@ operations! {
     /// Lists pending payments, pending refunds and unmatched funds.
     ListPayments: GET "/v1/events/{event_id}/payments" {
         policy: needs(ReadMoney),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: responses::Payments,
     }
 
     /// Refunds an unmatched payment.
     RefundUnmatchedPayment: POST "/v1/events/{event_id}/payments/{order_id}/refund" {
         policy: needs(Refund),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: RefundCharge,
         response: responses::Applied,
     }
@@ -75,14 +75,14 @@ operations! {
     /// Returns an order's charges and the state of their refunds.
     GetPayment: GET "/v1/events/{event_id}/payments/{order_id}" {
         policy: needs(ReadMoney),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: responses::Payment,
     }
 
     /// Asks the provider again for a refund that has stopped.
     RetryStoppedRefund: POST "/v1/events/{event_id}/payments/{order_id}/retry-refund" {
         policy: needs(Refund),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: RetryRefund,
         response: responses::Applied,
     }
@@ -90,7 +90,7 @@ operations! {
     /// Records a refund that was made another way, so that the provider is not asked for it.
     RecordManualRefund: POST "/v1/events/{event_id}/payments/{order_id}/record-refund" {
         policy: needs(Refund),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: ManualRefund,
         response: responses::Applied,
     }

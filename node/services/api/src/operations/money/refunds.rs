@@ -1,7 +1,7 @@
 //! Voids and refunds at the counter.
 
 use onsale_auth::role::Right::*;
-use onsale_core::ids::OrderId;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ operations! {
     /// Previews a void or a refund at the counter.
     QuoteCounterRefund: POST "/v1/events/{event_id}/orders/{order_id}/counter-refund/quote" {
         policy: needs(SellAtCounter).recorded(Recording::Quiet),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: CounterRefund,
         response: CounterQuote,
     }
@@ -22,7 +22,7 @@ operations! {
     /// Voids a sale or refunds tickets, and records the payout at the caller's till.
     RefundAtCounter: POST "/v1/events/{event_id}/orders/{order_id}/counter-refund" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: CounterRefund,
         response: Applied,
     }

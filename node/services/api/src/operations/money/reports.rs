@@ -1,6 +1,7 @@
 //! Reports about one event.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::ReportQuery;
@@ -11,7 +12,7 @@ operations! {
     /// Returns a report about one event.
     GetEventReport: GET "/v1/events/{event_id}/reports/{report}" {
         policy: needs(ReadMoney),
-        path: { event_id: u64, report: String },
+        path: { event_id: SaleId, report: String },
         query: ReportQuery,
         response: Table,
         output: Reply,
@@ -21,7 +22,7 @@ operations! {
     /// Returns the check-in report for gate staff.
     GetEntryReport: GET "/v1/events/{event_id}/gate/entries" {
         policy: needs(CheckTickets),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: ReportQuery,
         response: Table,
         output: Reply,
@@ -31,7 +32,7 @@ operations! {
     /// Returns when and through which channel each seat was sold.
     GetSeatSales: GET "/v1/events/{event_id}/seat-sales" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: SeatSales,
     }
 }

@@ -67,7 +67,7 @@ operations! {
     /// Returns the counter's takings for one event.
     GetEventTakings: GET "/v1/events/{event_id}/takings" {
         policy: needs(ReadOrders).own_orders().or_former_organiser(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: TakingsQuery,
         response: EventTakings,
     }
@@ -81,21 +81,21 @@ operations! {
     /// Lists one event's refunds that buyers have yet to collect at the counter.
     ListEventRefundsOwed: GET "/v1/events/{event_id}/refunds-owed" {
         policy: needs(ReadOrders).own_orders(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: EventRefundsOwed,
     }
 
     /// Returns the refund that the buyer has yet to collect, and how the buyer paid.
     GetRefundOwed: GET "/v1/events/{event_id}/orders/{order_id}/payout" {
         policy: needs(ReadOrders),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         response: RefundOwed,
     }
 
     /// Records that the caller paid the buyer the refund that was owed.
     PayRefundOwed: POST "/v1/events/{event_id}/orders/{order_id}/payout" {
         policy: needs(SellAtCounter),
-        path: { event_id: u64, order_id: OrderId },
+        path: { event_id: SaleId, order_id: OrderId },
         body: PayOutRefund,
         response: Applied,
     }
@@ -148,7 +148,7 @@ impl From<Method> for PaymentMethod {
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct TillEvent {
-    pub event_id: u64,
+    pub event_id: SaleId,
     pub name: String,
     /// The start, with the venue's UTC offset.
     pub starts_at_local: Option<String>,
@@ -259,8 +259,8 @@ impl TillReport {
     /// Returns the number of payments in each event. All of an unavailable event count once it is back.
     pub fn counted(&self) -> Vec<(SaleId, u32)> {
         let read = self.events.iter().chain(&self.not_counted);
-        let read = read.map(|it| (SaleId(it.event.event_id), it.totals.iter().map(|total| total.count).sum::<u32>()));
-        read.chain(self.unavailable.iter().map(|it| (SaleId(it.event_id), u32::MAX))).collect()
+        let read = read.map(|it| (it.event.event_id, it.totals.iter().map(|total| total.count).sum::<u32>()));
+        read.chain(self.unavailable.iter().map(|it| (it.event_id, u32::MAX))).collect()
     }
 }
 

@@ -1,6 +1,7 @@
 //! The checklist and the rehearsal before an event goes on sale.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -12,14 +13,14 @@ operations! {
     /// Returns what the event still needs before it goes on sale, and its links in the shop.
     GetChecklist: GET "/v1/events/{event_id}/checklist" {
         policy: needs(ReadEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: FullChecklist,
     }
 
     /// Tests the public URLs, the payment accounts, email and the backup. Moves no money and holds no seat.
     RehearseSale: POST "/v1/events/{event_id}/checklist/rehearsal" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         file: [],
         response: RehearsalReport,
         docs: |docs| docs.body::<StartRehearsal>(),
@@ -28,7 +29,7 @@ operations! {
     /// Returns the result of the latest rehearsal, with the cause and the remedy of each failure.
     GetRehearsal: GET "/v1/events/{event_id}/checklist/rehearsal" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         query: RehearsalQuery,
         response: RehearsalReport,
     }

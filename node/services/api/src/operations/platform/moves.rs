@@ -1,6 +1,7 @@
 //! The actors that hold organisers' state.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::MoveEvent;
@@ -16,13 +17,13 @@ operations! {
     /// Moves an organiser's actor to another group.
     MoveOrganiser: POST "/v1/organiser-actors/{actor_id}/move" {
         policy: needs(ManageNodes),
-        path: { actor_id: u64 },
+        path: { actor_id: SaleId },
         body: MoveEvent,
     }
 
     /// Unfreezes an organiser's actor if an internal error has frozen it.
     UnfreezeOrganiser: POST "/v1/organiser-actors/{actor_id}/release" {
         policy: needs(ManageNodes),
-        path: { actor_id: u64 },
+        path: { actor_id: SaleId },
     }
 }

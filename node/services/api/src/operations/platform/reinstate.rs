@@ -1,6 +1,7 @@
 //! Re-applies the orders that a restore from backup has lost.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::requests::{Reapply, Reinstate};
@@ -10,7 +11,7 @@ operations! {
     /// Re-applies, on behalf of a partner, an operation that was acknowledged after the restore point. Safe to retry.
     ReinstateOrder: POST "/v1/events/{event_id}/reinstatements" {
         policy: needs(ManageNodes),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Reinstate,
         response: Reinstated,
     }
@@ -18,7 +19,7 @@ operations! {
     /// Re-applies the orders, refunds and scans that were recorded after a restore point. Safe to retry.
     ReapplyChanges: POST "/v1/events/{event_id}/reapply" {
         policy: needs(ManageNodes).large_body(),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         body: Reapply,
         response: Reapplied,
     }

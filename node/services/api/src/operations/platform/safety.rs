@@ -1,6 +1,7 @@
 //! Unsafe settings, and the requests that fix them.
 
 use onsale_auth::role::Right::*;
+use onsale_core::ids::SaleId;
 
 use crate::operation::{needs, operations};
 use crate::operations::team::partners::KeyId;
@@ -16,7 +17,7 @@ operations! {
     /// Lists an event's unsafe settings, each with the request that fixes it.
     ListUnsafeEventSettings: GET "/v1/events/{event_id}/unsafe-settings" {
         policy: needs(ManageEvents),
-        path: { event_id: u64 },
+        path: { event_id: SaleId },
         response: UnsafeSettings,
     }
 

@@ -54,6 +54,8 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct, around: Option<Da
     }
     let (slot, rule) = (sale.slot(product.first)?, sale.entry_rules(product.first).last()?);
     let (every_minutes, weekly) = weekly(slots.keys().copied())?;
+
+    // A weekday has prices of its own if its last slot is in another category than the product.
     let mut weekdays: BTreeMap<u32, Vec<i8>> = BTreeMap::new();
     for day in 1..=7 {
         if let Some((_, at)) = slots.iter().rfind(|(start, _)| weekday(start.date()) == day) {
@@ -68,6 +70,7 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct, around: Option<Da
             prices: crate::products::list_prices(sale, category)?,
         })
     });
+
     let (first, last) = (slots.keys().next()?.date(), slots.keys().next_back()?.date());
     let days = last.series((-1).days()).take(PERIOD_DAYS_MAX as usize).take_while(|day| *day >= first);
     let closed = days.filter(|day| {
@@ -94,7 +97,7 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct, around: Option<Da
 pub(super) fn period_around(day: Date, starts: impl Iterator<Item = DateTime>) -> Range<Date> {
     let days = by_day(starts);
     let times = |day: Date, weeks: i32| days.get(&day.checked_add(weeks.weeks()).ok()?);
-    // An exception is not repeated a week later, and the week after it is like the one before.
+    // A day starts a lasting change if its hours recur a week later, and differ from those of the two weeks before.
     let changes = days.keys().copied().filter(|day| {
         let own = times(*day, 0);
         own == times(*day, 1) && times(*day, -1).is_some() && own != times(*day, -1) && own != times(*day, -2)
@@ -125,7 +128,7 @@ pub(super) fn weekly(starts: impl Iterator<Item = DateTime>) -> Option<(i64, Vec
     let every_minutes = most_frequent(pairs.map(|pair| gap(pair[0], pair[1]))).unwrap_or(60);
     let mut rows: BTreeMap<[Time; 2], Vec<i8>> = BTreeMap::new();
     for day in 1..=7 {
-        let times = most_frequent(recent.iter().filter(|it| it.0 == day).map(|it| it.1));
+        let times = most_frequent(recent.iter().filter(|(other, _)| *other == day).map(|(_, times)| *times));
         for run in times.unwrap_or_default().chunk_by(|a, b| gap(*a, *b) == every_minutes) {
             rows.entry([run[0], run[run.len() - 1]]).or_default().push(day);
         }

@@ -6,7 +6,7 @@ use onsale_proto::channel::v1::{Row, Seat, Section};
 use onsale_units::message;
 
 use super::{Draft, VehicleEdit, are_names};
-use crate::problem::Problem;
+use crate::problem::{Problem, invalid};
 use crate::sets::set_of;
 
 const VEHICLES_MAX: usize = 100;
@@ -16,41 +16,43 @@ const PITCH: f64 = 30.0;
 /// Returns the first section of each vehicle.
 pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit]) -> Result<Vec<usize>, Problem> {
     if !(1..=VEHICLES_MAX).contains(&vehicles.len()) || !are_names(vehicles.iter().map(|it| &it.name)) {
-        return Err(Problem::bad_request(message!("line.vehicles", VEHICLES_MAX)));
+        return invalid(message!("line.vehicles", VEHICLES_MAX));
     }
     let before = draft.inventory.line.clone();
     let (old_stops, mut coaches) = before.map(|it| (it.stops, it.coaches)).unwrap_or_default();
     // A stop that moves to another position would change the trips that have been sold.
     let is_same_route = old_stops.len() == stops.len()
         && old_stops.iter().zip(stops).all(|(old, new)| old == new || !stops.contains(old));
-    let (mut firsts, mut unused, mut seat_legs) = (Vec::new(), Vec::new(), 0);
+    let (mut first_sections, mut retired_legs, mut seat_legs) = (Vec::new(), Vec::new(), 0);
     for vehicle in vehicles {
         let known = coaches.iter().position(|legs| Some(legs[0]) == vehicle.id);
         let mut legs = known.map(|at| coaches.remove(at)).unwrap_or_default();
         let model = legs.first().map(|it| draft.map.sections[usize::from(*it)].clone());
         if vehicle.id.is_some() && model.as_ref().is_none_or(|it| it.retired) {
-            return Err(Problem::bad_request(message!("revision.outdated")));
+            return invalid(message!("revision.outdated"));
         }
         if !(1..=onsale_core::venue::SEATS_MAX).contains(&vehicle.capacity) {
-            return Err(Problem::bad_request(message!("revision.capacity")));
+            return invalid(message!("revision.capacity"));
         }
         if model.as_ref().map_or(vehicle.row_seats > 0, |it| !it.rows.is_empty()) {
             seat_legs += u64::from(vehicle.capacity) * (stops.len() as u64 - 1);
         }
         if seat_legs > SEAT_LEGS_MAX.into() {
-            return Err(Problem::bad_request(message!("line.seats", SEAT_LEGS_MAX)));
+            return invalid(message!("line.seats", SEAT_LEGS_MAX));
         }
         let class = vehicle.class.as_deref().map(str::trim).filter(|it| !it.is_empty());
         let class = class.or(model.is_none().then_some(vehicle.name.trim()));
         crate::requests::validate_text("class", class.unwrap_or_default())?;
         let category = class.map(|name| draft.category(name));
+
+        // Update the vehicle's section in each leg. A new route retires them and starts with new ones.
         if !is_same_route {
-            unused.append(&mut legs);
+            retired_legs.append(&mut legs);
         }
         let model = model.unwrap_or_else(|| first_row(vehicle));
         for (at, leg) in stops.windows(2).enumerate() {
             let index = legs.get(at).map_or_else(|| append(draft, model.clone()), |it| usize::from(*it));
-            firsts.extend((at == 0).then_some(index));
+            first_sections.extend((at == 0).then_some(index));
             let section = &mut draft.map.sections[index];
             section.name = format!("{} ({} – {})", vehicle.name.trim(), leg[0], leg[1]);
             resize(section, index, vehicle.capacity);
@@ -63,13 +65,13 @@ pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit
             draft.map.height = bottom.fold(draft.map.height.max(6.0 * PITCH), f64::max);
         }
     }
-    for index in unused.into_iter().chain(coaches.concat()) {
+    for index in retired_legs.into_iter().chain(coaches.concat()) {
         let section = &mut draft.map.sections[usize::from(index)];
         // A policy recognises a leg by the end of its name.
         section.name += " (retired)";
         section.retired = true;
     }
-    Ok(firsts)
+    Ok(first_sections)
 }
 
 /// Returns a section with one row, which has an aisle in its middle, or a standing area.
@@ -119,6 +121,7 @@ fn resize(section: &mut Section, index: usize, wanted: u32) {
     let mut missing = wanted.saturating_sub(capacity(section)) as usize;
     let live = || seats(section).filter(|(_, seat)| !seat.retired);
     let taken = set_of(live().map(|(row, seat)| (row.to_owned(), seat.number.clone())));
+    // New seats continue from the last one, in its category.
     let last = live().last().map(|(row, seat)| (row.to_owned(), seat.y, seat.category));
     let (mut label, mut y, category) = last.unwrap_or_else(|| ("1".into(), model[0].y, model[0].category));
     let mut number = label.parse::<u32>().map_or(section.rows.len(), |it| it as usize);

@@ -5,10 +5,11 @@
 //! terms, so the other two can be repeated. Without it the new seats are unknown, and the exchange can only be listed.
 //!
 //! The domain calls an exchange a *rebooking*. The old event *agrees* by taking its tickets back, which it records as a
-//! `Reversal` in the order's after-sale history. `old` and `new` are pairs of an event and an order.
+//! `Reversal` in the order's after-sale history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::Result;
 use onsale_api::ledger;
 use onsale_api::text::id_text;
 use onsale_core::ids::{OrderId, SaleId};
@@ -19,7 +20,11 @@ use onsale_domain::sale::after_sale::Reversal;
 
 use crate::converge::events::Events;
 
-type EventOrder = (SaleId, OrderId);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct EventOrder {
+    event: SaleId,
+    order: OrderId,
+}
 
 /// The known exchanges, keyed by their new order.
 #[derive(Default)]
@@ -34,7 +39,7 @@ pub(crate) struct Exchanges {
 impl Exchanges {
     pub(crate) fn add_state(&mut self, event: SaleId, sale: &Sale) {
         for rebooking in &sale.after_sale_header().rebookings {
-            let new = (event, rebooking.trade_in.new_order);
+            let new = EventOrder { event, order: rebooking.trade_in.new_order };
             self.terms.insert(new, rebooking.clone());
             self.open.insert(new, None);
         }
@@ -50,8 +55,8 @@ impl Exchanges {
                     && let Some(reversal) = sale.reversals(order).get(index as usize)
                     && !in_transactions.contains(&(decision.event, decision.order))
                 {
-                    let (old, new) = ((event, order), (decision.event, decision.order));
-                    self.traded_in.insert(new, (old, reversal.clone()));
+                    let new = EventOrder { event: decision.event, order: decision.order };
+                    self.traded_in.insert(new, (EventOrder { event, order }, reversal.clone()));
                 }
             }
         }
@@ -61,9 +66,9 @@ impl Exchanges {
     pub(crate) fn add_finish(&mut self, event: SaleId, command: &Service) {
         if let Service::Rebook { step } = command
             && let RebookStep::Finish { order, is_agreed: true } = **step
-            && !self.traded_in.contains_key(&(event, order))
+            && !self.traded_in.contains_key(&EventOrder { event, order })
         {
-            self.open.insert((event, order), Some(true));
+            self.open.insert(EventOrder { event, order }, Some(true));
         }
     }
 
@@ -71,7 +76,7 @@ impl Exchanges {
         if let Service::Rebook { step } = command
             && let RebookStep::Begin { rebooking, .. } = &**step
         {
-            let new = (event, rebooking.trade_in.new_order);
+            let new = EventOrder { event, order: rebooking.trade_in.new_order };
             // An open exchange without an outcome came from `add_state`, whose terms are the ones that were actually
             // accepted. A logged `Begin` must not replace them.
             let has_accepted_terms = self.open.get(&new) == Some(&None);
@@ -86,7 +91,7 @@ impl Exchanges {
     }
 
     /// Makes the open exchanges end as they did after the restore point.
-    pub(crate) fn adopt_decisions(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
+    pub(crate) fn adopt_decisions(&mut self, later: &mut Events<'_>) -> Result<()> {
         for (new, terms) in &self.terms {
             self.open.insert(*new, decision(later, terms)?);
         }
@@ -94,10 +99,10 @@ impl Exchanges {
     }
 
     /// Applies the missing steps, and returns notes for the operator.
-    pub fn settle(&self, events: &mut Events<'_>) -> anyhow::Result<Vec<String>> {
+    pub fn settle(&self, events: &mut Events<'_>) -> Result<Vec<String>> {
         let (mut open, mut notes) = (Vec::new(), Vec::new());
         for (new, outcome) in &self.open {
-            let order = events.get(new.0)?.and_then(|sale| sale.order(new.1));
+            let order = events.get(new.event)?.and_then(|sale| sale.order(new.order));
             open.extend(order.map(|order| (order.placed_at_ms, *new, *outcome)));
         }
         // In a chain, an order can be traded in only after the exchange that made it has finished.
@@ -116,13 +121,13 @@ impl Exchanges {
     }
 
     /// Lists the exchanges since `from_ms` whose new order is not in the backup.
-    pub(crate) fn list_lost(&self, events: &mut Events<'_>, from_ms: u64) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn list_lost(&self, events: &mut Events<'_>, from_ms: u64) -> Result<Vec<String>> {
         let mut notes = Vec::new();
         for (new, (old, reversal)) in &self.traded_in {
-            if reversal.at_ms < from_ms || events.get(new.0)?.is_some_and(|sale| sale.order(new.1).is_some()) {
+            if reversal.at_ms < from_ms || events.get(new.event)?.is_some_and(|sale| sale.order(new.order).is_some()) {
                 continue;
             }
-            let prices = events.get(old.0)?.and_then(Sale::price_list);
+            let prices = events.get(old.event)?.and_then(Sale::price_list);
             let credit = prices
                 .map_or("nothing".to_owned(), |(_, it)| ledger::format_amount(reversal.credit, &it.list.currency));
             notes.push(format!(
@@ -139,19 +144,14 @@ impl Exchanges {
 }
 
 /// Applies the steps at the time of the exchange, so that the same deadlines and fees hold.
-fn finish(
-    events: &mut Events<'_>,
-    terms: &Rebooking,
-    at_ms: u64,
-    outcome: Option<bool>,
-) -> anyhow::Result<Option<String>> {
-    let old = (terms.old_event, terms.trade_in.order);
-    let new = (terms.trade_in.new_event, terms.trade_in.new_order);
+fn finish(events: &mut Events<'_>, terms: &Rebooking, at_ms: u64, outcome: Option<bool>) -> Result<Option<String>> {
+    let old = EventOrder { event: terms.old_event, order: terms.trade_in.order };
+    let new = EventOrder { event: terms.trade_in.new_event, order: terms.trade_in.new_order };
     let command = |step| Service::Rebook { step: Box::new(step) };
     // A decision that the old event has already stored overrides the expected outcome.
     let stored_decision = decision(events, terms)?;
     let outcome = stored_decision.or(outcome);
-    if outcome.is_none() && !events.takes_commands(old.0) {
+    if outcome.is_none() && !events.takes_commands(old.event) {
         // Nothing is decided, and the old event cannot take commands now. The restored cluster finishes the exchange
         // once it runs.
         return Ok(None);
@@ -159,14 +159,13 @@ fn finish(
     // Unless the exchange is known to be refused, ask the old event to take its tickets back.
     if outcome != Some(false) {
         let trade_in = Box::new(terms.trade_in.clone());
-        events.apply_command(old.0, at_ms, command(RebookStep::Decide { trade_in }))?;
+        events.apply_command(old.event, at_ms, command(RebookStep::Decide { trade_in }))?;
     }
     let final_decision = decision(events, terms)?;
     // A known outcome wins over the decision just made, so a buyer who was given new tickets keeps them.
-    let (order, is_agreed) = (new.1, outcome.or(final_decision) == Some(true));
-    let step = RebookStep::Finish { order, is_agreed };
-    events.apply_command(new.0, at_ms, command(step))?;
-    let has_old_order = events.get(old.0)?.is_some_and(|sale| sale.order(old.1).is_some());
+    let is_agreed = outcome.or(final_decision) == Some(true);
+    events.apply_command(new.event, at_ms, command(RebookStep::Finish { order: new.order, is_agreed }))?;
+    let has_old_order = events.get(old.event)?.is_some_and(|sale| sale.order(old.order).is_some());
     // The operator needs no note if the old event had already decided, or the exchange was refused anyway.
     let result = if stored_decision.is_some() || outcome == Some(false) {
         return Ok(None);
@@ -180,17 +179,16 @@ fn finish(
     } else {
         "The old order is not in the backup, and the new one is valid. Do not enter the exchanged tickets again"
     };
-    let (old, new) = (name(old), name(new));
-    Ok(Some(format!("{old} was exchanged for {new}. {result}")))
+    Ok(Some(format!("{} was exchanged for {}. {result}", name(old), name(new))))
 }
 
 /// Returns whether the old event has agreed, once it has decided.
-fn decision(events: &mut Events<'_>, terms: &Rebooking) -> anyhow::Result<Option<bool>> {
+fn decision(events: &mut Events<'_>, terms: &Rebooking) -> Result<Option<bool>> {
     let (sale, trade_in) = (events.get(terms.old_event)?, &terms.trade_in);
     let decision = sale.and_then(|sale| sale.rebooked(trade_in.order, trade_in.new_order));
     Ok(decision.map(|it| it.reversal.is_some() && it.event == trade_in.new_event))
 }
 
-fn name((event, order): EventOrder) -> String {
+fn name(EventOrder { event, order }: EventOrder) -> String {
     format!("order {} of event {}", id_text(order.0), event.0)
 }

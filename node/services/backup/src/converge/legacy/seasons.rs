@@ -26,7 +26,7 @@ use onsale_domain::packages::seasons::round::Round;
 use onsale_domain::protocol::Refusal;
 use onsale_map::CollectMap as _;
 
-use crate::carry_over::apply;
+use crate::carry_over::{OPERATOR, apply};
 use crate::converge::events::store;
 use crate::cut::{Groups, all_sales, unpack};
 
@@ -81,8 +81,7 @@ pub fn settle(groups: &mut Groups) -> anyhow::Result<Vec<String>> {
 
 impl Ticket<'_> {
     fn events(&self) -> Vec<SaleId> {
-        let others = self.others.iter().copied();
-        std::iter::once(self.terms.first).chain(others).collect()
+        std::iter::once(self.terms.first).chain(self.others.iter().copied()).collect()
     }
 
     fn part(&self, event: SaleId) -> Option<Season> {
@@ -99,8 +98,8 @@ impl Ticket<'_> {
     }
 
     fn is_imported(&self) -> bool {
-        let events = self.events().into_iter();
-        let mut records = events.filter_map(|event| self.sales[&event].after_sale_record(self.order));
+        let mut records =
+            self.events().into_iter().filter_map(|event| self.sales[&event].after_sale_record(self.order));
         records.any(|record| record.imported.is_some())
     }
 
@@ -135,26 +134,22 @@ impl Ticket<'_> {
                 "was imported into only some of its events, so it is cancelled. Do not pay its \
                  refund. Import it again with another order number and no barcode"
             } else if is_cancelled {
-                "was sold in the last seconds and reached only some of its events, so it is \
-                 cancelled. Notify the buyer"
+                "was sold in the last seconds and reached only some of its events, so it is cancelled. Notify the buyer"
             } else {
-                "is sold in only some of its events. Refund those parts, or sell the \
-                 remaining ones"
+                "is sold in only some of its events. Refund those parts, or sell the remaining ones"
             });
         } else if was_partly_sold {
             note = Some("has been completed. Its codes may have changed, so send the tickets again");
         }
         // Abort the rounds that the first event has ended or has no record of, because no decision will come for them.
-        let busy_first_part = self.part(first).filter(|it| !it.is_idle());
-        let open_round = busy_first_part.map(|it| it.round);
+        let open_round = self.part(first).filter(|it| !it.is_idle()).map(|it| it.round);
         for event in self.others.clone() {
             let is_orphaned = |part: &Season| part.is_pinned() && Some(part.round) != open_round;
             if let Some(part) = self.part(event).filter(is_orphaned) {
                 self.settle_part(event, part.round, false);
             }
         }
-        let (id, SaleId(event)) = (id_text(self.order.0), first);
-        note.map(|note| format!("season ticket {id} of event {event} {note}"))
+        note.map(|note| format!("season ticket {} of event {} {note}", id_text(self.order.0), first.0))
     }
 
     /// Completes the purchase in all events. Returns false, and sells nothing, if one cannot have its part.
@@ -173,8 +168,7 @@ impl Ticket<'_> {
             self.pin(event, PURCHASE_ROUND, seats, paid);
         }
         let is_ready = |part: Season| part.standing == SeasonStatus::Sold || part.is_pinned();
-        let events = self.events();
-        if !events.iter().all(|it| self.part(*it).is_some_and(is_ready)) {
+        if !self.events().iter().all(|it| self.part(*it).is_some_and(is_ready)) {
             return false;
         }
         self.send(first, Service::DecideSeason { order, round: PURCHASE_ROUND, refusal: None });
@@ -231,9 +225,8 @@ impl Ticket<'_> {
         self.send(event, command);
     }
 
-    /// Applies a command on behalf of the system, which is partner 0.
     fn send(&mut self, event: SaleId, command: Service) {
-        self.send_as(PartnerId(0), event, command);
+        self.send_as(OPERATOR, event, command);
     }
 
     /// Ignores the outcome, because each step checks the parts afterwards.

@@ -103,7 +103,7 @@ fn reversed_transfer_suspends_every_event_of_its_basket() {
     start_payment(&mut sales, Payment::BANK_TRANSFER);
     receive_money(&mut sales, Payment::BANK_TRANSFER);
     let (id, mut organiser) =
-        (SaleId::of_organiser("Opera", 0), onsale_domain::Sale::named_organiser("Opera", 1).unwrap());
+        (SaleId::of_organiser("Opera"), onsale_domain::Sale::named_organiser("Opera", 1).unwrap());
     super::advance_clock(&mut organiser, super::START_MS);
     organiser.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
     sales.insert(id, organiser);

@@ -1,6 +1,6 @@
 //! Tests gift cards across actors and restores. Event 1 sells a card worth 50, and tickets of events 2 and 3 cost 30.
 
-use onsale_core::ids::BuyerId;
+use onsale_core::ids::{BuyerId, SaleId};
 use onsale_core::orders::{ChargeName, Deal, Dispute, DisputeStage, Money, PriceList};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::{List, ShortString};
@@ -21,7 +21,7 @@ struct Theatre {
 }
 
 fn organiser() -> SaleId {
-    SaleId::of_organiser("Opera", 0)
+    SaleId::of_organiser("Opera")
 }
 
 fn charge() -> Box<ChargeName> {
@@ -39,19 +39,19 @@ impl Theatre {
         theatre.sales.insert(organiser(), actor);
         for (event, price) in [(1, 50), (2, 30), (3, 30)] {
             let (list, source) = (List::plain(&[price]), String::new());
-            theatre.send(event, Command::SetPrices(Arc::new(PriceList { list, source }))).unwrap();
+            theatre.send(SaleId(event), Command::SetPrices(Arc::new(PriceList { list, source }))).unwrap();
         }
         let sell = Service::IssueGiftCards { organiser: organiser(), secret: [1; 32], issue: Issue::Sell };
-        theatre.send(1, sell).unwrap();
+        theatre.send(SaleId(1), sell).unwrap();
         theatre
     }
 
     fn with_card() -> Theatre {
         let mut theatre = Theatre::new();
         let (order, provider) = (OrderId(1), charge().provider);
-        theatre.send(1, hold(1, 0)).unwrap();
-        theatre.send(1, Command::StartPayment { hold: HoldId(1), order, provider }).unwrap();
-        theatre.pay(1, 50);
+        theatre.send(SaleId(1), hold(1, 0)).unwrap();
+        theatre.send(SaleId(1), Command::StartPayment { hold: HoldId(1), order, provider }).unwrap();
+        theatre.pay(SaleId(1), 50);
         let seller = &theatre.sales[&SaleId(1)];
         let (code, _) = seller.sold_gift_card(&seller.tickets(order).unwrap()[0]).unwrap();
         theatre.card = voucher_key(&code);
@@ -59,10 +59,10 @@ impl Theatre {
     }
 
     /// Repeats a command while it is pending.
-    fn send<'a>(&mut self, event: u64, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
+    fn send<'a>(&mut self, event: SaleId, command: impl Into<Command<'a>>) -> Result<(), Rejection> {
         let command = command.into();
         for _ in 0..3 {
-            let outcome = apply(self.sales.get_mut(&SaleId(event)).unwrap(), PartnerId(0), command.clone());
+            let outcome = apply(self.sales.get_mut(&event).unwrap(), PartnerId(0), command.clone());
             deliver_all(&mut self.sales);
             match outcome {
                 Outcome::Rejected(rejection) if rejection.is_pending() => {}
@@ -74,30 +74,30 @@ impl Theatre {
     }
 
     /// Starts an order for which the card pays `amount_max`, and a provider any rest.
-    fn spend(&mut self, event: u64, amount_max: i64) -> Result<(), Rejection> {
-        let _exists = self.send(event, hold(event.into(), 0));
-        let (hold, order, card) = (HoldId(event.into()), OrderId(event.into()), self.card);
+    fn spend(&mut self, event: SaleId, amount_max: i64) -> Result<(), Rejection> {
+        let _exists = self.send(event, hold(event.0.into(), 0));
+        let (hold, order, card) = (HoldId(event.0.into()), OrderId(event.0.into()), self.card);
         self.send(event, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max })?;
         let payer = Payer::Provider { provider: charge().provider };
         let ask = MakeDeal { order, hold, buyer: BuyerId(0), deal: Deal::Voucher { key: card }, payer };
-        self.send(event, Service::MakeDeal { ask })
+        self.send(event, Service::MakeDeal { params: ask })
     }
 
-    fn pay(&mut self, event: u64, amount: i64) {
-        let (order, money) = (OrderId(event.into()), Money::new("EUR", amount));
+    fn pay(&mut self, event: SaleId, amount: i64) {
+        let (order, money) = (OrderId(event.0.into()), Money::new("EUR", amount));
         self.send(event, Command::RecordCharge { order, charge: charge(), money, is_open: false }).unwrap();
     }
 
-    fn refund(&mut self, event: u64) -> Result<(), Rejection> {
-        self.send(event, Service::TakeBack { order: OrderId(event.into()), places: Vec::new() })
+    fn refund(&mut self, event: SaleId) -> Result<(), Rejection> {
+        self.send(event, Service::TakeBack { order: OrderId(event.0.into()), places: Vec::new() })
     }
 
     /// Restores one event to an earlier state.
-    fn rewind(&mut self, event: u64, point: &Sale) {
-        let (mut state, last) = (point.export(), &self.sales[&SaleId(event)]);
+    fn rewind(&mut self, event: SaleId, point: &Sale) {
+        let (mut state, last) = (point.export(), &self.sales[&event]);
         let epoch = last.protocol().serial.epoch.max(NOW_MS) + 1;
         crate::rewind::extensions::rewind(&mut state.extensions, last.extensions(), &mut Default::default());
-        self.sales.insert(SaleId(event), Sale::restore(state).unwrap());
+        self.sales.insert(event, Sale::restore(state).unwrap());
         resolve_sales(&mut self.sales, 0, epoch).unwrap();
     }
 
@@ -123,27 +123,29 @@ fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
         let mut theatre = Theatre::with_card();
         let bank_transfer = Some(BankTransferPolicy { within_ms: 60_000, ..BankTransferPolicy::default() });
         theatre
-            .send(2, Service::SetPolicy { policy: Arc::new(Policy { bank_transfer, ..Policy::default() }) })
+            .send(SaleId(2), Service::SetPolicy { policy: Arc::new(Policy { bank_transfer, ..Policy::default() }) })
             .unwrap();
-        theatre.send(2, hold(2, 0)).unwrap();
+        theatre.send(SaleId(2), hold(2, 0)).unwrap();
         let (hold, order, card) = (HoldId(2), OrderId(2), theatre.card);
         theatre
-            .send(2, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 25 })
+            .send(SaleId(2), Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 25 })
             .unwrap();
         let provider = ShortString::new(onsale_core::orders::Payment::BANK_TRANSFER).unwrap();
         let (deal, payer) = (Deal::Voucher { key: card }, Payer::Provider { provider });
-        theatre.send(2, Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(0), deal, payer } }).unwrap();
+        theatre
+            .send(SaleId(2), Service::MakeDeal { params: MakeDeal { order, hold, buyer: BuyerId(0), deal, payer } })
+            .unwrap();
         advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
-        theatre.send(2, Command::ExpireHolds).unwrap();
+        theatre.send(SaleId(2), Command::ExpireHolds).unwrap();
         if is_spent {
-            theatre.spend(3, 30).unwrap();
+            theatre.spend(SaleId(3), 30).unwrap();
         }
 
         let reopen = || Service::ReopenTransfer { order, bookings: vec![(0, 5)] };
-        theatre.send(2, reopen()).unwrap();
-        assert_eq!(theatre.send(2, reopen()).is_err(), is_spent);
+        theatre.send(SaleId(2), reopen()).unwrap();
+        assert_eq!(theatre.send(SaleId(2), reopen()).is_err(), is_spent);
         let (charge, money) = (Box::new(ChargeName { provider, ..*charge() }), Money::new("EUR", 5));
-        theatre.send(2, Command::RecordCharge { order, charge, money, is_open: false }).unwrap();
+        theatre.send(SaleId(2), Command::RecordCharge { order, charge, money, is_open: false }).unwrap();
         assert_eq!(paid(&theatre.sales), if is_spent { [1, 3] } else { [1, 2] });
         assert_eq!(theatre.available(), if is_spent { 20 } else { 25 });
     }
@@ -152,13 +154,13 @@ fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
 #[test]
 fn reservation_keeps_others_out_until_its_hold_expires() {
     let mut theatre = Theatre::with_card();
-    theatre.spend(2, 25).unwrap();
-    assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
-    assert_eq!(theatre.refund(1), Err(Rejection::GiftCardSpent));
+    theatre.spend(SaleId(2), 25).unwrap();
+    assert_eq!(theatre.spend(SaleId(3), 30), Err(Rejection::UnknownVoucher));
+    assert_eq!(theatre.refund(SaleId(1)), Err(Rejection::GiftCardSpent));
     advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
-    theatre.send(2, Command::ExpireHolds).unwrap();
-    theatre.spend(3, 30).unwrap();
-    theatre.pay(2, 5);
+    theatre.send(SaleId(2), Command::ExpireHolds).unwrap();
+    theatre.spend(SaleId(3), 30).unwrap();
+    theatre.pay(SaleId(2), 5);
     assert_eq!(paid(&theatre.sales), [1, 3]);
     assert_eq!((theatre.available(), theatre.liability()), (20, 20));
 }
@@ -166,14 +168,14 @@ fn reservation_keeps_others_out_until_its_hold_expires() {
 #[test]
 fn chargeback_of_a_spent_card_is_written_off_and_later_refunds_do_not_revive_it() {
     let mut theatre = Theatre::with_card();
-    theatre.spend(2, 30).unwrap();
+    theatre.spend(SaleId(2), 30).unwrap();
     for stage in [DisputeStage::Open, DisputeStage::Lost] {
         let dispute = Dispute { stage, amount: 50, fee: 0 };
-        theatre.send(1, Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
-        assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
+        theatre.send(SaleId(1), Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
+        assert_eq!(theatre.spend(SaleId(3), 10), Err(Rejection::UnknownVoucher));
     }
     assert_eq!((theatre.available(), theatre.liability()), (0, 0));
-    theatre.refund(2).unwrap();
+    theatre.refund(SaleId(2)).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (0, 0));
 }
 
@@ -181,43 +183,43 @@ fn chargeback_of_a_spent_card_is_written_off_and_later_refunds_do_not_revive_it(
 fn tickets_do_not_admit_while_the_money_for_their_card_is_gone() {
     let mut theatre = Theatre::with_card();
     theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
-    theatre.spend(2, 30).unwrap();
-    theatre.spend(3, 10).unwrap();
-    theatre.pay(3, 20);
+    theatre.spend(SaleId(2), 30).unwrap();
+    theatre.spend(SaleId(3), 10).unwrap();
+    theatre.pay(SaleId(3), 20);
     let admits = |theatre: &Theatre| {
         let ticket = onsale_core::ticket::TicketNumber { order: 0, place: 0 };
         [2, 3].map(|event| theatre.sales[&SaleId(event)].valid_ticket(ticket, 0).is_ok())
     };
     let dispute = |theatre: &mut Theatre, stage| {
         let dispute = Dispute { stage, amount: 50, fee: 0 };
-        theatre.send(1, Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
+        theatre.send(SaleId(1), Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
         admits(theatre)
     };
     let point = theatre.sales[&SaleId(2)].clone();
     assert_eq!(dispute(&mut theatre, DisputeStage::Open), [false; 2]);
     assert_eq!(dispute(&mut theatre.clone(), DisputeStage::Won), [true; 2]);
     assert_eq!(dispute(&mut theatre, DisputeStage::Lost), [false; 2]);
-    theatre.rewind(2, &point);
+    theatre.rewind(SaleId(2), &point);
     assert_eq!(admits(&theatre), [false; 2]);
     for is_honoured in [true, false] {
-        theatre.send(organiser().0, Service::HonourGiftCard { is_test: false, number: 1, is_honoured }).unwrap();
+        theatre.send(organiser(), Service::HonourGiftCard { is_test: false, number: 1, is_honoured }).unwrap();
         assert_eq!(admits(&theatre), [is_honoured; 2]);
     }
-    theatre.refund(2).unwrap();
+    theatre.refund(SaleId(2)).unwrap();
     assert_eq!((admits(&theatre), theatre.available(), theatre.liability()), ([false; 2], 0, 0));
 }
 
 #[test]
 fn chargeback_takes_back_the_card_of_a_refund() {
     let mut theatre = Theatre::with_card();
-    theatre.spend(2, 10).unwrap();
-    theatre.pay(2, 20);
+    theatre.spend(SaleId(2), 10).unwrap();
+    theatre.pay(SaleId(2), 20);
     let (order, issue) = (OrderId(2), Issue::Prepare);
-    theatre.send(2, Service::IssueGiftCards { organiser: organiser(), secret: [2; 32], issue }).unwrap();
-    theatre.send(2, Service::RefundToGiftCard { order, places: Vec::new() }).unwrap();
+    theatre.send(SaleId(2), Service::IssueGiftCards { organiser: organiser(), secret: [2; 32], issue }).unwrap();
+    theatre.send(SaleId(2), Service::RefundToGiftCard { order, places: Vec::new() }).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 70));
     let dispute = Dispute { stage: DisputeStage::Lost, amount: 20, fee: 0 };
-    theatre.send(2, Service::RecordDispute { order, charge: *charge(), dispute }).unwrap();
+    theatre.send(SaleId(2), Service::RecordDispute { order, charge: *charge(), dispute }).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 50));
 }
 
@@ -225,18 +227,18 @@ fn chargeback_takes_back_the_card_of_a_refund() {
 fn blocked_card_pays_for_no_open_order_and_keeps_its_refund() {
     let mut theatre = Theatre::with_card();
     theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
-    theatre.spend(2, 25).unwrap();
-    theatre.pay(2, 5);
-    theatre.spend(3, 10).unwrap();
-    theatre.send(organiser().0, Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true }).unwrap();
-    theatre.pay(3, 20);
+    theatre.spend(SaleId(2), 25).unwrap();
+    theatre.pay(SaleId(2), 5);
+    theatre.spend(SaleId(3), 10).unwrap();
+    theatre.send(organiser(), Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true }).unwrap();
+    theatre.pay(SaleId(3), 20);
     assert_eq!((paid(&theatre.sales), theatre.sales[&SaleId(3)].payment_counts().owing), (vec![1, 2], 1));
     let (hold, order, card) = (HoldId(3), OrderId(4), theatre.card);
     let reserve = Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 10 };
-    assert_eq!(theatre.send(3, reserve), Err(Rejection::UnknownVoucher));
+    assert_eq!(theatre.send(SaleId(3), reserve), Err(Rejection::UnknownVoucher));
     let void = Service::VoidTickets { order: OrderId(1), places: Vec::new() };
-    assert_eq!(theatre.send(1, void), Err(Rejection::GiftCardSpent));
-    theatre.refund(2).unwrap();
+    assert_eq!(theatre.send(SaleId(1), void), Err(Rejection::GiftCardSpent));
+    theatre.refund(SaleId(2)).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (50, 50));
 }
 
@@ -245,7 +247,7 @@ fn spent_money_stays_spent_whichever_log_loses_it() {
     let before = Theatre::with_card();
     for lost in [SaleId(2), organiser()] {
         let mut theatre = before.clone();
-        theatre.spend(2, 30).unwrap();
+        theatre.spend(SaleId(2), 30).unwrap();
         theatre.sales.insert(lost, before.sales[&lost].clone());
         resolve_sales(&mut theatre.sales, START_MS, NOW_MS).unwrap();
         assert_eq!(theatre.available(), 20, "{lost:?}");
@@ -256,10 +258,10 @@ fn spent_money_stays_spent_whichever_log_loses_it() {
 fn restore_offers_no_spent_money_and_reinstating_brings_the_balance_back() {
     let mut last = Theatre::with_card();
     let mut points = vec![Theatre::new(), last.clone()];
-    last.spend(2, 30).unwrap();
+    last.spend(SaleId(2), 30).unwrap();
     points.push(last.clone());
-    last.refund(2).unwrap();
-    last.spend(3, 25).unwrap();
+    last.refund(SaleId(2)).unwrap();
+    last.spend(SaleId(3), 25).unwrap();
     for (point, available) in points.into_iter().zip([0, 50, 20]) {
         let (base, mut theatre) = (pack(&point.sales), Theatre { card: last.card, ..point });
         theatre.sales.insert(organiser(), last.sales[&organiser()].clone());
@@ -267,10 +269,10 @@ fn restore_offers_no_spent_money_and_reinstating_brings_the_balance_back() {
         assert_eq!(theatre.available(), available);
         reinstate(&mut theatre.sales, &base, &pack(&last.sales), &[1, 2, 3, 1, 2, 3]);
         for event in 1..=3 {
-            theatre.send(event, Service::Resolve { epoch: 2 * NOW_MS, since_ms: 0 }).unwrap();
+            theatre.send(SaleId(event), Service::Resolve { epoch: 2 * NOW_MS, since_ms: 0 }).unwrap();
         }
         assert_eq!(theatre.liability(), 50);
-        theatre.pay(3, 5);
+        theatre.pay(SaleId(3), 5);
         assert_eq!(theatre.available(), theatre.liability());
     }
 }
@@ -279,9 +281,9 @@ fn restore_offers_no_spent_money_and_reinstating_brings_the_balance_back() {
 fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
     let mut theatre = Theatre::with_card();
     let stale = theatre.sales[&organiser()].clone();
-    theatre.spend(2, 30).unwrap();
+    theatre.spend(SaleId(2), 30).unwrap();
     theatre.sales.insert(organiser(), stale);
-    theatre.send(3, hold(3, 0)).unwrap();
+    theatre.send(SaleId(3), hold(3, 0)).unwrap();
     let reserve = Service::ReserveGiftCard {
         hold: HoldId(3),
         order: OrderId(3),
@@ -300,7 +302,7 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
     run(actor, Service::ResolveTakeover { epoch: NOW_MS, term: 2, events });
     assert!(!actor.protocol().next_batch(organiser(), SaleId(3)).grants_gift_card());
     deliver_all(&mut theatre.sales);
-    assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
+    assert_eq!(theatre.spend(SaleId(3), 30), Err(Rejection::UnknownVoucher));
     assert_eq!((theatre.available(), theatre.liability()), (20, 20));
 }
 
@@ -308,33 +310,33 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
 fn voucher_whose_conversion_is_undone_pays_only_its_rest() {
     let mut theatre = Theatre { card: 7, ..Theatre::new() };
     let transfer = onsale_domain::payments::slow::Transfer::VoucherSold { key: 7, provider: None };
-    theatre.send(2, Service::RecordTransfer { reference: "voucher".into(), transfer, amount: 50 }).unwrap();
+    theatre.send(SaleId(2), Service::RecordTransfer { reference: "voucher".into(), transfer, amount: 50 }).unwrap();
     let point = theatre.sales[&SaleId(2)].clone();
     let convert = Service::IssueGiftCards {
         organiser: organiser(),
         secret: [2; 32],
         issue: Issue::Convert { vouchers: vec![7] },
     };
-    theatre.send(2, convert.clone()).unwrap();
-    theatre.spend(3, 30).unwrap();
-    theatre.rewind(2, &point);
+    theatre.send(SaleId(2), convert.clone()).unwrap();
+    theatre.spend(SaleId(3), 30).unwrap();
+    theatre.rewind(SaleId(2), &point);
     assert_eq!(theatre.sales[&SaleId(2)].spendable(7), 0);
     let payer = Payer::Provider { provider: charge().provider };
     let ask = MakeDeal { order: OrderId(2), hold: HoldId(2), buyer: BuyerId(0), deal: Deal::Voucher { key: 7 }, payer };
-    theatre.send(2, hold(2, 0)).unwrap();
-    assert_eq!(theatre.send(2, Service::MakeDeal { ask }), Err(Rejection::UnknownVoucher));
-    theatre.send(2, convert).unwrap();
+    theatre.send(SaleId(2), hold(2, 0)).unwrap();
+    assert_eq!(theatre.send(SaleId(2), Service::MakeDeal { params: ask }), Err(Rejection::UnknownVoucher));
+    theatre.send(SaleId(2), convert).unwrap();
     assert_eq!((theatre.available(), theatre.liability()), (20, 20));
 }
 
 #[test]
 fn replaced_code_stays_invalid_after_a_restore() {
     let mut theatre = Theatre::with_card();
-    theatre.spend(2, 30).unwrap();
+    theatre.spend(SaleId(2), 30).unwrap();
     let (point, order) = (theatre.sales[&SaleId(1)].clone(), OrderId(1));
     for _ in 0..2 {
-        theatre.send(1, Command::ReissueTicket { order, place: 0 }).unwrap();
-        theatre.rewind(1, &point);
+        theatre.send(SaleId(1), Command::ReissueTicket { order, place: 0 }).unwrap();
+        theatre.rewind(SaleId(1), &point);
         assert_eq!(theatre.available(), 0);
         let seller = &theatre.sales[&SaleId(1)];
         let (code, _) = seller.sold_gift_card(&seller.tickets(order).unwrap()[0]).unwrap();

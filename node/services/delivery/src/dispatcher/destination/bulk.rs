@@ -66,13 +66,15 @@ pub fn lacks_quota(config: &DestinationConfig) -> bool {
 pub fn known_quota(server: &str, user: &str) -> Option<u32> {
     let (server, user) = (server.to_ascii_lowercase(), user.to_ascii_lowercase());
     if server.contains("://smtp.gmail.com") {
-        let is_workspace = user.split_once('@').is_some_and(|it| !matches!(it.1, "gmail.com" | "googlemail.com"));
+        let is_workspace =
+            user.split_once('@').is_some_and(|(_, host)| !matches!(host, "gmail.com" | "googlemail.com"));
         return Some(if is_workspace { 2_000 } else { 500 });
     }
     server.contains(SLOW_HOST).then_some(10_000)
 }
 
-/// `recent` covers all organisers, but only this process. `logged` covers one, and outlasts restarts and leaders.
+/// Counts an email against the daily quota. `recent` has this process's emails for all organisers, and `logged` one
+/// organiser's on all nodes.
 fn count_turn(recent: &mut VecDeque<Instant>, logged: u32, max: usize, now: Instant) -> Result<(), &'static str> {
     recent.drain(..recent.partition_point(|at| now.duration_since(*at) >= DAY));
     if recent.len().max(logged as usize) >= max {

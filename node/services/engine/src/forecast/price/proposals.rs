@@ -27,12 +27,8 @@ pub struct Proposals {
     pending: Mutex<BTreeMap<SaleId, Proposal>>,
 }
 
-/// There is no such proposal to decide on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "no such proposal is pending on this node: it was already decided, has expired or was \
-     replaced"
-)]
+#[error("no such proposal is pending on this node: it was already decided, has expired or was replaced")]
 pub struct ProposalNotFound;
 
 impl Proposals {

@@ -48,14 +48,12 @@ impl AfterSaleMetrics {
                 .map(|kind| waiting.with_label_values(&[kind])),
             imbalance: register_int_gauge_with_registry!(
                 "onsale_office_ledger_imbalance",
-                "Ledger imbalance of the sales this node leads, in minor currency units. \
-                 Always 0.",
+                "Ledger imbalance of the sales this node leads, in minor currency units. Always 0.",
                 registry
             )?,
             outbox_lag: register_int_gauge_with_registry!(
                 "onsale_office_post_behind_seconds",
-                "Age of the oldest undelivered webhook or notification in sales this node \
-                 leads, in seconds.",
+                "Age of the oldest undelivered webhook or notification in sales this node leads, in seconds.",
                 registry
             )?,
         })

@@ -2,7 +2,7 @@
 
 use onsale_actors::sale::SaleStats;
 use onsale_actors::size::Size;
-use prometheus::{IntGauge, IntGaugeVec, Registry};
+use prometheus::{IntGauge, Registry};
 
 use super::{gauge, gauges, set_all};
 
@@ -44,16 +44,6 @@ impl SaleTotals {
     }
 }
 
-/// The metric families, which cover all event sizes.
-pub struct SaleGauges {
-    sales: IntGaugeVec,
-    seats: IntGaugeVec,
-    orphans: IntGaugeVec,
-    holds: IntGaugeVec,
-    orders: IntGaugeVec,
-    payments: IntGaugeVec,
-}
-
 /// The series for one event size.
 pub struct SaleMetrics {
     sales: IntGauge,
@@ -64,59 +54,35 @@ pub struct SaleMetrics {
     payments: [IntGauge; 3],
 }
 
-impl SaleGauges {
-    pub fn new(registry: &Registry) -> prometheus::Result<SaleGauges> {
-        Ok(SaleGauges {
-            sales: gauges(
-                registry,
-                "onsale_sale_led",
-                "Sales this node leads that reported their metrics, by event size.",
-                &["size"],
-            )?,
-            seats: gauges(
-                registry,
-                "onsale_sale_seats",
-                "Seats of the sales this node leads, by state, standing places included.",
-                &["size", "state"],
-            )?,
-            orphans: gauges(
-                registry,
-                "onsale_sale_orphan_seats",
-                "Available seats with no available seat next to them, in sales this node \
-                 leads.",
-                &["size"],
-            )?,
-            holds: gauges(registry, "onsale_sale_holds_active", "Active holds in sales this node leads.", &["size"])?,
-            orders: gauges(
-                registry,
-                "onsale_sale_orders",
-                "Orders of the sales this node leads, by state.",
-                &["size", "state"],
-            )?,
-            payments: gauges(
-                registry,
-                "onsale_sale_payments",
-                "Unsettled provider payments in sales this node leads, by state. Payments \
-                 for unknown events count under size small.",
-                &["size", "state"],
-            )?,
-        })
-    }
-
-    pub(crate) fn for_size(&self, size: Size) -> SaleMetrics {
-        let size = size.name();
-        SaleMetrics {
-            sales: self.sales.with_label_values(&[size]),
-            seats: SEAT_STATES.map(|state| self.seats.with_label_values(&[size, state])),
-            orphans: self.orphans.with_label_values(&[size]),
-            holds: self.holds.with_label_values(&[size]),
-            orders: ORDER_STATES.map(|state| self.orders.with_label_values(&[size, state])),
-            payments: PAYMENT_STATES.map(|state| self.payments.with_label_values(&[size, state])),
-        }
-    }
-}
-
 impl SaleMetrics {
+    /// Returns one for each of `Size::ALL`.
+    pub fn by_size(registry: &Registry) -> prometheus::Result<[SaleMetrics; 3]> {
+        let total = |name, help| gauges(registry, name, help, &["size"]);
+        let by_state = |name, help| gauges(registry, name, help, &["size", "state"]);
+        let sales = total("onsale_sale_led", "Sales this node leads that reported their metrics, by event size.")?;
+        let seats =
+            by_state("onsale_sale_seats", "Seats of the sales this node leads, by state, standing places included.")?;
+        let orphans = total(
+            "onsale_sale_orphan_seats",
+            "Available seats with no available seat next to them, in sales this node leads.",
+        )?;
+        let holds = total("onsale_sale_holds_active", "Active holds in sales this node leads.")?;
+        let orders = by_state("onsale_sale_orders", "Orders of the sales this node leads, by state.")?;
+        let payments = by_state(
+            "onsale_sale_payments",
+            "Unsettled provider payments in sales this node leads, by state. Payments \
+             for unknown events count under size small.",
+        )?;
+        Ok(Size::ALL.map(Size::name).map(|size| SaleMetrics {
+            sales: sales.with_label_values(&[size]),
+            seats: SEAT_STATES.map(|state| seats.with_label_values(&[size, state])),
+            orphans: orphans.with_label_values(&[size]),
+            holds: holds.with_label_values(&[size]),
+            orders: ORDER_STATES.map(|state| orders.with_label_values(&[size, state])),
+            payments: PAYMENT_STATES.map(|state| payments.with_label_values(&[size, state])),
+        }))
+    }
+
     pub fn update(&self, totals: &SaleTotals) {
         self.sales.set(gauge(totals.sales));
         set_all(&self.seats, &totals.seats);

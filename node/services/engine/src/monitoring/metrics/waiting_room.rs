@@ -3,7 +3,9 @@
 use onsale_actors::sale::RoomView;
 use onsale_actors::size::Size;
 use onsale_core::waiting_room::{RoomPhase, VisitorCounts};
-use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{
+    Gauge, IntCounter, IntGauge, Registry, register_gauge_vec_with_registry, register_int_counter_vec_with_registry,
+};
 
 use super::{gauges, set_all};
 
@@ -43,14 +45,13 @@ impl RoomTotals {
     /// `before` holds the visitor counts of the previous polling round, if this node led the sale then.
     pub fn add(&mut self, room: &RoomView, before: Option<&VisitorCounts>, rates: AdmissionRates) {
         let visitors = &room.census;
-        // An index into `ROOM_STATES`.
-        let state = match room.phase {
-            _ if room.is_paused => 3,
-            RoomPhase::Gathering => 0,
-            RoomPhase::AwaitsBeacon => 1,
-            RoomPhase::Open => 2,
-        };
-        self.rooms[state] += 1;
+        let [gathering, awaits_beacon, open, paused] = &mut self.rooms;
+        match room.phase {
+            _ if room.is_paused => *paused += 1,
+            RoomPhase::Gathering => *gathering += 1,
+            RoomPhase::AwaitsBeacon => *awaits_beacon += 1,
+            RoomPhase::Open => *open += 1,
+        }
         self.visitors[0] += visitors.waiting;
         self.visitors[1] += visitors.active;
         self.capacity += rates.capacity;
@@ -74,16 +75,6 @@ fn counts(visitors: &VisitorCounts) -> [u64; 6] {
     [visitors.joined, visitors.released, visitors.served, visitors.expired, visitors.left, visitors.removed]
 }
 
-/// The metric families, which cover all event sizes.
-pub struct RoomGauges {
-    rooms: IntGaugeVec,
-    visitors: IntGaugeVec,
-    visitor_events: IntCounterVec,
-    target: GaugeVec,
-    capacity: GaugeVec,
-    wait: GaugeVec,
-}
-
 /// The series for one event size.
 pub(crate) struct RoomMetrics {
     rooms: [IntGauge; 4],
@@ -94,66 +85,47 @@ pub(crate) struct RoomMetrics {
     wait: Gauge,
 }
 
-impl RoomGauges {
-    pub fn new(registry: &Registry) -> prometheus::Result<RoomGauges> {
-        let size_gauge = |name: &str, help: &str| {
-            let gauge = GaugeVec::new(Opts::new(name, help), &["size"])?;
-            registry.register(Box::new(gauge.clone()))?;
-            prometheus::Result::Ok(gauge)
-        };
-        let visitor_events = IntCounterVec::new(
-            Opts::new(
-                "onsale_queue_visitor_events_total",
-                "Waiting-room visitors in sales this node leads, by outcome. Counting \
-                 starts the second time a sale's metrics are collected.",
-            ),
-            &["size", "event"],
-        )?;
-        registry.register(Box::new(visitor_events.clone()))?;
-        Ok(RoomGauges {
-            rooms: gauges(
-                registry,
-                "onsale_queue_rooms",
-                "Waiting rooms of the sales this node leads, by state.",
-                &["size", "state"],
-            )?,
-            visitors: gauges(
-                registry,
-                "onsale_queue_visitors",
-                "Visitors who are waiting or hold an unused pass, in sales this node leads.",
-                &["size", "state"],
-            )?,
-            visitor_events,
-            target: size_gauge(
-                "onsale_queue_outflow_target_per_second",
-                "Target admission rate, in visitors per second, of the open waiting rooms \
-                 this node leads that have waiting visitors and available seats.",
-            )?,
-            capacity: size_gauge(
-                "onsale_queue_capacity_per_second",
-                "Measured capacity of the sales this node leads, in passes per second.",
-            )?,
-            wait: size_gauge(
-                "onsale_queue_expected_wait_seconds",
-                "Longest wait quoted to new visitors, in seconds, over the waiting rooms this node leads. NaN while none admits visitors.",
-            )?,
-        })
-    }
-
-    pub(crate) fn for_size(&self, size: Size) -> RoomMetrics {
-        let size = size.name();
-        RoomMetrics {
-            rooms: ROOM_STATES.map(|state| self.rooms.with_label_values(&[size, state])),
-            visitors: VISITOR_STATES.map(|state| self.visitors.with_label_values(&[size, state])),
-            visitor_events: VISITOR_EVENTS.map(|event| self.visitor_events.with_label_values(&[size, event])),
-            target: self.target.with_label_values(&[size]),
-            capacity: self.capacity.with_label_values(&[size]),
-            wait: self.wait.with_label_values(&[size]),
-        }
-    }
-}
-
 impl RoomMetrics {
+    /// Returns one for each of `Size::ALL`.
+    pub fn by_size(registry: &Registry) -> prometheus::Result<[RoomMetrics; 3]> {
+        let size_gauge = |name: &str, help: &str| register_gauge_vec_with_registry!(name, help, &["size"], registry);
+        let visitor_events = register_int_counter_vec_with_registry!(
+            "onsale_queue_visitor_events_total",
+            "Waiting-room visitors in sales this node leads, by outcome. Counting \
+             starts the second time a sale's metrics are collected.",
+            &["size", "event"],
+            registry
+        )?;
+        let by_state = |name, help| gauges(registry, name, help, &["size", "state"]);
+        let rooms = by_state("onsale_queue_rooms", "Waiting rooms of the sales this node leads, by state.")?;
+        let visitors = by_state(
+            "onsale_queue_visitors",
+            "Visitors who are waiting or hold an unused pass, in sales this node leads.",
+        )?;
+        let target = size_gauge(
+            "onsale_queue_outflow_target_per_second",
+            "Target admission rate, in visitors per second, of the open waiting rooms \
+             this node leads that have waiting visitors and available seats.",
+        )?;
+        let capacity = size_gauge(
+            "onsale_queue_capacity_per_second",
+            "Measured capacity of the sales this node leads, in passes per second.",
+        )?;
+        let wait = size_gauge(
+            "onsale_queue_expected_wait_seconds",
+            "Longest wait quoted to new visitors, in seconds, over the waiting rooms this node leads. NaN while none \
+             admits visitors.",
+        )?;
+        Ok(Size::ALL.map(Size::name).map(|size| RoomMetrics {
+            rooms: ROOM_STATES.map(|state| rooms.with_label_values(&[size, state])),
+            visitors: VISITOR_STATES.map(|state| visitors.with_label_values(&[size, state])),
+            visitor_events: VISITOR_EVENTS.map(|event| visitor_events.with_label_values(&[size, event])),
+            target: target.with_label_values(&[size]),
+            capacity: capacity.with_label_values(&[size]),
+            wait: wait.with_label_values(&[size]),
+        }))
+    }
+
     pub fn update(&self, totals: &RoomTotals) {
         set_all(&self.rooms, &totals.rooms);
         set_all(&self.visitors, &totals.visitors);

@@ -146,16 +146,16 @@ fn a_429_slows_other_endpoints_only_if_its_own_is_quiet() {
         let (budget, now) = (stripe(), Instant::now());
         assert!((0..requests).all(|_| budget.spend("e", Buyer, now)));
         budget.observe("e", Buyer, 429, "", now);
-        assert_eq!(budget.lock().limit(TOTAL).slowdown.factor(now), factor);
+        assert_eq!(lock(&budget.state).limit(TOTAL).slowdown.factor(now), factor);
     }
 }
 
 #[test]
 fn waiting_rooms_share_an_account_across_nodes() {
     let (nodes, now) = ([stripe(), stripe()], Instant::now());
-    let rate = |node: usize, event, now| nodes[node].payments_per_s(event, true, now).round() as u32;
+    let rate = |node: usize, event, now| nodes[node].payments_per_s(SaleId(event), true, now).round() as u32;
     // Event 9 admits nobody, so it takes no share. Before gossip, each node divides 20 per second among its own events.
-    let (idle_event, is_admitting) = (9, false);
+    let (idle_event, is_admitting) = (SaleId(9), false);
     nodes[0].payments_per_s(idle_event, is_admitting, now);
     assert_eq!([rate(0, 1, now), rate(0, 2, now)], [20, 10]);
     assert_eq!([rate(1, 3, now), rate(1, 4, now)], [20, 10]);

@@ -6,6 +6,7 @@ pub(crate) mod attempt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
+use onsale_core::ids::SaleId;
 use onsale_units::lock;
 use opentelemetry::Context;
 use opentelemetry::context::FutureExt as _;
@@ -76,7 +77,7 @@ impl CallSpan {
     }
 
     /// Starts a span for one gateway attempt, or returns `None` if the limit on those is reached.
-    pub fn start_attempt(self: &Arc<Self>, event: u64, calls: usize, attempt: u32) -> Option<Box<AttemptSpan>> {
+    pub fn start_attempt(self: &Arc<Self>, event: SaleId, calls: usize, attempt: u32) -> Option<Box<AttemptSpan>> {
         if self.gateway_attempts.fetch_add(1, Ordering::Relaxed) >= ATTEMPTS_MAX {
             self.timeline.tracer.metrics().observe_dropped(1);
             return None;

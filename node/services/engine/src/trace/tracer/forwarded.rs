@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_actors::trace::{CallTrace, Stage};
+use onsale_core::ids::SaleId;
 use opentelemetry::trace::SpanKind;
 use tokio::time::Instant;
 
@@ -18,9 +19,9 @@ pub struct ForwardedSpan {
 
 impl ForwardedSpan {
     /// Returns `None` if the forwarding node does not trace these calls.
-    pub fn begin(tracer: &Tracer, packed: &[u8], event: u64, calls: usize) -> Option<ForwardedSpan> {
+    pub fn begin(tracer: &Tracer, packed: &[u8], event: SaleId, calls: usize) -> Option<ForwardedSpan> {
         let traced = Arc::new(CallTrace::begin(context::unpack(packed)?));
-        tracer.metrics().observe_forwarded();
+        tracer.metrics().forwarded.inc();
         Some(ForwardedSpan { traced, timeline: Timeline::begin(tracer), batch: Batch { event, calls } })
     }
 

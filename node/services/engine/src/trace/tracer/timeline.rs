@@ -3,6 +3,7 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use onsale_actors::trace::{CallTrace, Stage};
+use onsale_core::ids::SaleId;
 use opentelemetry::trace::{SpanBuilder, SpanKind, TraceContextExt as _, Tracer as _};
 use opentelemetry::{Context, KeyValue};
 use tokio::time::Instant;
@@ -18,13 +19,13 @@ pub(super) struct Timeline {
 
 /// The calls that a span covers.
 pub(super) struct Batch {
-    pub event: u64,
+    pub event: SaleId,
     pub calls: usize,
 }
 
 impl Batch {
     pub fn attributes(&self) -> [KeyValue; 2] {
-        [number("onsale.event_id", self.event), number("onsale.calls", self.calls as u64)]
+        [number("onsale.event_id", self.event.0), number("onsale.calls", self.calls as u64)]
     }
 }
 
