@@ -294,6 +294,7 @@ impl SaleHandle {
         let inspect = move |owner: &mut Owner| {
             let (start, end) = owner.feed_marks.span(after, through)?;
             let read = move |sale: &Sale| read(sale, start, end.unwrap_or(sale.feed_end()));
+            // `Err` is not a failure: it hands an archived sale back, to be loaded outside the actor.
             match &owner.state {
                 State::Live { sale, .. } => Some(Ok(read(sale))),
                 State::Archived(archived) if archived.resident.partners.partners.contains(&partner) => {

@@ -115,6 +115,7 @@ impl Map {
         match action {
             Action::AddAgent(name) => {
                 let channel = u16::try_from(id).map_err(|_| MapRejection::BadValue)?;
+                // An agent's channel is its ID. `EpochMoved` means that the proposer's choice is not free.
                 if id == 0 || self.partners.values().any(|it| it.id == id || it.channel == channel) {
                     return Err(MapRejection::EpochMoved);
                 }

@@ -129,10 +129,11 @@ impl Node {
         }
     }
 
+    /// Extends the lease with what the peers grant, and then sets the permit or the reason for stopping sales.
     fn decide_permit(&self) {
         let (map, lease, now) = (self.map(), &self.lease, Instant::now());
         let has_witness = lease.witness.borrow().is_some();
-        // A standby leads only once its site has taken over.
+        // Only the active site needs a lease. A standby leads only once its site has taken over.
         let needs_lease = (has_witness || map.active_backup().is_some())
             && map.standbys().next().is_some()
             && !map.is_standby(self.config.node_id)
@@ -151,6 +152,7 @@ impl Node {
                 || state.has_queried_witness
                 || now >= configured_at + self.config.lease() / FIRST_CHECK_DIVISOR
         });
+        // Without a lease, the startup check goes on until the map can show whether one is needed.
         state.is_checked |= has_first_query_ended && (until.is_some() || !may_lack_standbys);
         let decision = if state.is_replaced {
             Err(SalesStop::Replaced)
@@ -229,7 +231,7 @@ impl Node {
 
     fn is_replaced_by(&self, fence: &Succession) -> bool {
         let is_own = |(node, incarnation): &(NodeId, u64)| *node == self.dir.id.node && self.dir.matches(*incarnation);
-        // A node that joins passes through the memberships of the past.
+        // A joining node replays old memberships, so the members are compared only once it has caught up.
         fence.replaced.iter().any(is_own)
             || (self.is_member() && self.has_current_map() && fence.replaces_cluster(&self.member_dirs()))
     }

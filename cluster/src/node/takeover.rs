@@ -277,7 +277,9 @@ impl Node {
         let (survey, now_ms) = (&takeover.survey, self.confirmed_now_ms());
         let kind = if survey.site.is_empty() { RecoveryKind::LostMajority } else { RecoveryKind::Takeover };
         let logs = survey.copies.iter().map(|(group, copy)| {
-            // An earlier attempt at this takeover may have appended entries, which the lost site never had.
+            // An earlier attempt at this takeover may have appended entries, which the lost site never had. Their term
+            // is at least `TERM_STEP` above the last finished takeover's. `shared_index` must exclude them, and
+            // `(0, 0)` marks the log's original end as unknown.
             let may_be_of_attempt = |term| term >= map.fencing.term + TERM_STEP;
             let (term, index) = copy.committed;
             let shared_index = if may_be_of_attempt(term) { index.saturating_sub(ATTEMPT_ENTRIES_MAX) } else { index };

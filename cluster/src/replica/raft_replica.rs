@@ -1,4 +1,7 @@
 //! Starts a replica with its background tasks, and implements [`Replica`] on top of openraft.
+//!
+//! A *lease* here is Raft's leader lease, not the site lease: the time after a heartbeat in which a follower refuses
+//! to vote. A vote is `committed` once a majority has granted it, so it names an elected leader, not a candidate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -105,11 +108,12 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let progress = Progress::new(newest, metrics.clone(), wall);
     let run = context.started.fetch_add(1, Ordering::Relaxed);
     let run_id = xxh3_64_with_seed(&run.to_le_bytes(), context.components.seed);
-    let (digests, mut pending) = Digests::new(run_id, config.digest_entries);
+    let (digests, mut digest_queue) = Digests::new(run_id, config.digest_entries);
     let digests = Arc::new(digests);
     let adapter = Adapter::new(group, machine.clone(), context.snapshots.clone(), progress.clone(), digests.clone());
     let collector = digests.clone();
-    let digest_task = context.components.spawn(async move { while collector.collect(&mut pending).await.is_some() {} });
+    let digest_task =
+        context.components.spawn(async move { while collector.collect(&mut digest_queue).await.is_some() {} });
     let acks = Arc::new(HeartbeatAcks::default());
     let rivals = Arc::new(Rivals::new(config.heartbeat()));
     let raft = Raft::<R>::new(
@@ -130,7 +134,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
     .map_err(|fatal| failure(fatal.to_string()))?;
 
     // Start the background tasks.
-    let outstanding = Arc::new(PendingProposals::default());
+    let pending_proposals = Arc::new(PendingProposals::default());
     let ready = Arc::new(AtomicBool::new(false));
     let freshness = Arc::new(Freshness::new(Instant::now()));
     let components = &context.components;
@@ -140,7 +144,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         permit: context.permit.clone(),
         log: context.log.clone(),
         raft: raft.clone(),
-        outstanding: outstanding.clone(),
+        outstanding: pending_proposals.clone(),
         leadership: queues.leadership.subscribe(),
         slots: Slots::new(config.in_flight_entries),
         entry_bytes_max: config.entry_bytes_max,
@@ -152,7 +156,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         node,
         raft: raft.clone(),
         machine,
-        outstanding,
+        outstanding: pending_proposals,
         leadership: queues.leadership,
         applied_term: progress.applied_term.subscribe(),
         progress: progress.clone(),
@@ -170,9 +174,9 @@ pub(crate) async fn start<R: AsyncRuntime>(
     // The batcher exits with the watcher, and then refuses the remaining proposals.
     components.spawn(batcher.run(queues.proposals));
     let barrier_task = components.spawn(barriers);
-    let lease = Arc::<RestoredLease>::default();
+    let leader_lease = Arc::<RestoredLease>::default();
     let failover = Failover {
-        lease: lease.clone(),
+        lease: leader_lease.clone(),
         group,
         raft: raft.clone(),
         peers: context.peers.clone(),
@@ -189,7 +193,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
         progress,
         digests,
         candidacy,
-        lease,
+        leader_lease,
         rivals,
         ready,
         freshness,
@@ -211,7 +215,7 @@ struct RaftReplica<R: AsyncRuntime> {
     progress: Arc<Progress>,
     digests: Arc<Digests>,
     candidacy: Arc<Candidacy>,
-    lease: Arc<RestoredLease>,
+    leader_lease: Arc<RestoredLease>,
     rivals: Arc<Rivals>,
     ready: Arc<AtomicBool>,
     freshness: Arc<Freshness>,
@@ -346,17 +350,21 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         let (candidate, candidate_last) = (ballot.vote.leader_id.voted_for, ballot.last_log_id);
         let response = self.raft.pre_vote(VoteRequest::new(ballot.vote, ballot.last_log_id)).await;
         let response = response.map(from_vote_response).map_err(|error| error.to_string())?;
-        if response.vote.committed && self.lease.holds(&self.raft).await {
+        // The response carries this replica's own vote.
+        let has_leader = response.vote.committed;
+        // Openraft no longer enforces the lease of a leader that `failover.rs` has wrongly suspected, so do that here.
+        if has_leader && self.leader_lease.holds(&self.raft).await {
             return Ok(BallotResult { granted: false, ..response });
         }
         if response.granted {
+            // This replica now briefly requests no pre-votes itself, so that the two do not split the vote.
             self.rivals.record_grant(candidate);
         }
         // A follower that the leader updates less often (see `network/pace.rs`) may time out first, but cannot win with
         // its shorter log. So this replica starts an election without waiting for its own timeout. Openraft ignores
         // that while the leader is alive. With more than three voters, several would do so and split the vote.
         if candidate_last < response.last_log_id
-            && response.vote.committed
+            && has_leader
             && self.candidacy.may_campaign()
             && self.status().voters.len() == 3
         {
@@ -365,6 +373,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         Ok(response)
     }
 
+    /// The inner error is this replica's reason for declining the transfer. The outer one means that it has stopped.
     async fn accept_transfer(
         &self,
         from: Vote,
@@ -490,8 +499,9 @@ fn from_append_result<R: AsyncRuntime>(result: openraft::raft::AppendResult<Type
     })
 }
 
-/// A transfer ends only the lease of the leader that asked for it. A term has one leader, and its successor stands in
-/// the next, so the ballot need not name it.
+/// Converts a ballot for openraft, which ignores a leader's lease if the request names that leader as the source of a
+/// transfer. A ballot only has a flag for this. But the target of a transfer campaigns in the term after its leader's,
+/// so the source is the leader in `own_vote` if the ballot's term is exactly one higher. Otherwise the flag is ignored.
 fn to_vote_request<R: AsyncRuntime>(ballot: Ballot, own_vote: Vote) -> VoteRequest<Types<R>> {
     let is_next_term = own_vote.leader_id.term.checked_add(1) == Some(ballot.vote.leader_id.term);
     let leadership_transfer_from = (ballot.leadership_transfer && is_next_term).then_some(own_vote);

@@ -224,6 +224,8 @@ impl Seating {
         }
         // Add-ons that were bought later depend on tickets in another order.
         let is_self_contained = self.check_valid_combination(old).is_ok();
+        // A pass must keep its days, and a trip its legs. Other roles may change if the tickets can be validated on
+        // their own below. If not, a role must stay the same, except that an add-on may accept more tickets.
         let keeps_meaning = |run: &SeatRun| match (self.role(run.section), new.role(run.section)) {
             (Role::Pass { includes: old }, Role::Pass { includes }) => old.iter().all(|it| includes.contains(it)),
             (Role::Leg { .. }, Role::Leg { .. }) => {

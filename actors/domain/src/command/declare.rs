@@ -64,7 +64,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Rejects the command if it conflicts with a season ticket.
+            /// Rejects the command if it conflicts with work that spans events. See `command::guard`.
             pub(crate) fn check_seasons(&self, $sale: &Sale, $partner: PartnerId) -> Result<(), Rejection> {
                 match self {
                     $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $guard, )?)*

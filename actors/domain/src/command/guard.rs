@@ -1,9 +1,10 @@
-//! Rejects commands that would interfere with a season ticket's two-phase commit. The guard runs only in a sale that
-//! has had a part of a season ticket, or has an import or a transaction in progress.
+//! Rejects commands that would interfere with work that spans events: season tickets, baskets (holds in several events
+//! with one payment), exchanges between dates, imports and their undoing. Despite their names, `check_seasons`,
+//! `SeasonUnderWay` and the `seasons` column of `table.rs` are not limited to season tickets.
 //!
 //! A *pinned* (prepared) hold must not change, and its order ID must stay unused. A partner cannot return one event's
-//! part on its own, unless that event was postponed or cancelled; the organiser always can. Every command declares its
-//! check, either here or in the table of commands.
+//! part of a season ticket on its own, unless that event was postponed or cancelled; the organiser always can. Every
+//! command declares its check, either here or in the table of commands.
 
 use onsale_core::bounds::PINNED_MS;
 use onsale_core::change::Change;
@@ -21,6 +22,7 @@ use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
 
 impl Sale {
+    /// Returns whether any check here can fail. `guard_import` makes `seasons` present during an import too.
     #[inline]
     pub(crate) fn needs_guard(&self) -> bool {
         self.seasons.is_some() || !self.protocol().open.is_empty() || self.has_awaited_baskets()
@@ -53,7 +55,7 @@ impl Sale {
             BlockSeats { .. } | UnblockSeats { .. } | BlockSeatsFor { .. } => Ok(()),
             UnblockPurpose { .. } | SetNote { .. } | SetPrices(_) | PlaceHold(_) => Ok(()),
             ReissueTicket { .. } | SetTicketSecret { .. } | ExpireHolds => Ok(()),
-            // A hold is not pinned while it waits for a provider.
+            // These need no check, because a hold is not pinned while its own payment is awaited.
             RecordCharge { .. } | RecordRefund { .. } => Ok(()),
             ClosePayment { .. } | RefundCharge { .. } => Ok(()),
             OpenRoom(_) | MoveRoom { .. } | SetRoom(_) | SetBeacon { .. } => Ok(()),
@@ -62,7 +64,7 @@ impl Sale {
         }
     }
 
-    /// Refuses while any season ticket is being bought or cancelled, or an exchange has pinned a cart.
+    /// Refuses while any season ticket is being bought or cancelled, or a basket or an exchange has pinned a hold.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
         if !self.basket_holds().is_empty()
             || self.seasons.as_ref().is_some_and(|seasons| !seasons.is_idle())
@@ -73,7 +75,7 @@ impl Sale {
         Ok(())
     }
 
-    /// Refuses to make an order of a hold if a season ticket has claimed either.
+    /// Refuses to make an order of a hold if work that spans events has claimed the hold or the order ID.
     pub(crate) fn check_unpinned_checkout(
         &self,
         hold: HoldId,
@@ -100,7 +102,11 @@ impl Sale {
         }
     }
 
-    /// Rejects the partner's own pinned hold. The command itself rejects another partner's hold.
+    /// Rejects the partner's own hold if it is pinned or waits for a basket's bank transfer. The command itself rejects
+    /// another partner's hold.
+    ///
+    /// A waiting hold is not pinned, but it must still match the basket when the money arrives. The payment is stored
+    /// only in the basket's first event, so `check_no_open_payment` does not protect the holds of the others.
     pub(crate) fn check_unpinned_hold(&self, id: HoldId, partner: PartnerId) -> Result<(), Rejection> {
         match self.seating.hold(id) {
             Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => Err(Rejection::PaymentOpen),
@@ -109,6 +115,7 @@ impl Sale {
         }
     }
 
+    /// Rejects an order whose season ticket is pinned, or whose import is being undone.
     pub(crate) fn check_unpinned_order(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_not_being_undone(order)?;
         match self.season(order) {
@@ -117,7 +124,7 @@ impl Sale {
         }
     }
 
-    /// Rejects an order ID that an exchange or a season-ticket purchase in progress has claimed.
+    /// Rejects an order ID that an exchange, a basket, a season ticket or the undoing of an import has claimed.
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_no_exchange_into(order)?;
         self.check_no_basket_into(order)?;
@@ -139,7 +146,7 @@ impl Sale {
         }
     }
 
-    /// Refuses the partner's order if it is a part of a season ticket.
+    /// Refuses the partner's order if it is a part of a season ticket, and any order whose import is being undone.
     pub(crate) fn check_standalone(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season) if season.standing == SeasonStatus::Sold && season.terms.partner == partner => {

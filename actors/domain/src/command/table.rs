@@ -7,7 +7,7 @@
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
 //! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.
-//! - `seasons`: the check that rejects it if it conflicts with a season ticket; see `command::guard`.
+//! - `seasons`: the check that rejects it if it conflicts with any work that spans events; see `command::guard`.
 //! - `apply`: the call that carries it out.
 //!
 //! Released numbers and fields never change. Rows without `=>` are the variants of `Command`, which

@@ -156,7 +156,7 @@ impl Mailing {
         matches!(self.status, Status::Active | Status::Paused)
     }
 
-    /// Returns whether the leader has something to do for it.
+    /// Returns whether the leader can try further keys, finish the mailing, or make a retry that is due.
     pub fn is_due(&self, now_ms: u64) -> bool {
         self.status == Status::Active
             && self.content.send_at_ms <= now_ms
@@ -170,7 +170,8 @@ impl Mailing {
         Progress { id: self.content.id, step: self.step, next: self.next, ..Progress::default() }
     }
 
-    /// Notes a key that the leader may not have listed. Each is a customer's, so the customers bound their number.
+    /// Notes a key that the leader may not have listed. With `takes_all`, only the number of customers limits these
+    /// keys. Otherwise a key beyond the limit is dropped, and counts as a failure if it is a corrected address.
     pub(crate) fn add_late(&mut self, key: Key, is_correction: bool, takes_all: bool) {
         let max = if is_correction { LATE_MAX } else { LATE_MAX >> 1 };
         if self.retries.contains_key(&key) || self.late.contains(&key) {

@@ -158,6 +158,7 @@ impl Loan {
     pub(crate) fn owed_by(&self, charge: &Charge) -> i64 {
         let of_loan = |all: &[Repayment]| Span::total(&Repayment::of_loan(all, self.id));
         let unpaid = charge.unpaid_spans();
+        // If a refund has no recorded payee or position, all that is owed may be for this loan.
         if of_loan(charge.repayments()) < self.amount.saturating_sub(self.left) || unpaid.iter().any(|it| it.from < 0) {
             return charge.owed();
         }
@@ -221,7 +222,7 @@ impl Sale {
         links
     }
 
-    /// Returns the old order and the credit, if this order came of an exchange from another event.
+    /// Returns the old order and the credit of an exchange from another event. Only such an order has `terms`.
     pub fn exchanged_from(&self, order: OrderId) -> Option<(Link, i64)> {
         let purchase = self.purchase(order).filter(|it| it.terms.is_some())?;
         Some((purchase.parent?, purchase.credit))

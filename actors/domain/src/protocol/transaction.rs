@@ -116,8 +116,8 @@ impl Transaction {
         self.actor == self.plan.coordinator
     }
 
-    /// Returns the update that reports its status. A sole participant votes with the plan, to which it may have added.
-    /// The commit returns that plan, in case the participant has lost it and voted again.
+    /// Returns the update that reports its status. A sole participant may add details to the plan, so its vote carries
+    /// the plan. So does the commit, in case the participant has lost those details and voted again.
     fn report(&self) -> Update {
         let (plan, status) = (Arc::clone(&self.plan), self.status);
         let with_plan = if self.is_coordinator() { Status::Committed } else { Status::Prepared };
@@ -212,7 +212,7 @@ impl Sale {
             && (record.plan.participants == [from] || record.status != Status::Prepared)
             && record.status.rank() < Status::Committed.rank()
         {
-            // The sender's plan may have details that this one lacks.
+            // Before a commit, adopt the details in the sender's plan. While prepared, only a sole participant's count.
             record.plan = Arc::clone(plan);
         }
         let peer_status = match update {
@@ -220,9 +220,9 @@ impl Sale {
             Update::Status { status } | Update::Recap { status, .. } => status,
         };
         let status = record.status;
-        let is_vote = peer_status.rank() == status.rank()
+        let confirms = peer_status.rank() == status.rank()
             || planted(Bug::RefusalCountsAsVote) && record.is_coordinator() && status == Status::Prepared;
-        if record.is_coordinator() && is_vote {
+        if record.is_coordinator() && confirms {
             if record.waiting.remove(&from) {
                 self.store_and_continue(id, record, changes);
             }

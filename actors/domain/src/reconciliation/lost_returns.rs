@@ -60,6 +60,7 @@ impl Sale {
     ) -> (TicketMatch, SeatRuns) {
         let (mut result, mut seats) = (TicketMatch::None, SeatRuns::default());
         let source = FundSource::Payment { order: payment };
+        // A parked payment has no orders yet.
         if self.parked(payment).is_some() {
             return (result, seats);
         }
@@ -88,8 +89,8 @@ impl Sale {
         self.payment(payment).and_then(Payment::paying_charge).map_or(0, Charge::advance)
     }
 
-    /// Repeats the return of a season ticket, which refunds each date separately. This date's refund proves it if the
-    /// tiers have kept something, because staff refund in full and a buyer cannot return one date under its tiers.
+    /// Repeats the return of a whole season ticket, if the advance equals this event's refund under a tier that retains
+    /// money. Nothing else gives that amount: staff refund in full, and a buyer cannot return a single date.
     fn repeat_season_return(
         &mut self,
         order: OrderId,
@@ -128,6 +129,7 @@ impl Sale {
                 let (plan, is_certain) = choose(own, advance, None)?;
                 Some((grade(is_certain && loans.is_empty()), self.refund(plan, changes)))
             }
+            // No return here costs the amount, and it is all that one other event has left.
             [(order, loan)]
                 if own.is_empty()
                     && loan.left == advance
@@ -217,8 +219,8 @@ fn may_be_tickets_of(share: i64, amount: i64) -> bool {
     share > 0 && share.checked_rem(amount) == Some(0)
 }
 
-/// Picks the return that explains an advance best, and says whether it is the only one that does. The `whole` refund
-/// exceeds the advance if a new refund has reused its number, perhaps for other tickets.
+/// Picks a return that costs the advance, else the `whole` refund, else the largest full refund that the advance
+/// covers, and says whether it is certain. `whole` exceeds the advance if a new refund has reused its number.
 fn choose(mut candidates: Vec<Candidate>, advance: i64, whole: Option<i64>) -> Option<(Removal, bool)> {
     let exact = [advance].into_iter().chain(whole).find(|amount| candidates.iter().any(|it| it.amount == *amount));
     let covered = || candidates.iter().filter(|it| it.is_in_full && it.amount < advance).map(|it| it.amount).max();

@@ -1,4 +1,7 @@
-//! Adds up the settlements of several events.
+//! Adds up the settlements of several events, each of which is an `onsale_api::responses::Settlement` as JSON.
+//!
+//! The strings list the fields of its rows: `Party` (in `accounts` and `parties`), `PartnerAmounts`, `Payout` and
+//! `DebtTotal`. A new amount must be listed here to be summed, and in `AMOUNTS` in `reports.rs` to be shown as money.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +12,7 @@ use crate::Output;
 use crate::catalogue::Catalogue;
 use crate::reports::{report, rows};
 
-/// The amount fields of an account, from its opening balance (`before`) to its closing one (`owed`).
+/// The amount fields of a `Party`, from its opening balance (`before`) to its closing one (`owed`).
 const SUMS: &str = "before sold returned transferred owed";
 const PARTNER_SUMS: &str = "gross refunds commission net collected_by_others opening settled owed";
 
@@ -78,6 +81,7 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
 }
 
 /// Groups the rows of each event's `list` by `keys`, and adds up `sums`. Field names are separated by spaces.
+/// The result has only those fields. A missing or misspelt amount counts as 0.
 fn add_up(events: &[Value], list: &str, keys: &str, sums: &str) -> Vec<Value> {
     let mut groups = BTreeMap::<Vec<String>, Value>::new();
     for event in events {

@@ -39,6 +39,7 @@ impl CustomerAdmin {
         let (client, entry, channel) =
             (self.customer_client()?, self.node.event_entry(event_id)?, seller(&call.caller).1);
         let replica = self.node.leading_replica(event_id)?;
+        // Try the query as a card's code first, and then as search words.
         let mut all = client.cards_with_code(&entry.organiser, &body.q).await.map_err(unavailable)?;
         if let Some(reason) = all.iter().find_map(|(_, it)| it.refusal) {
             return Err(Problem::bad_request(void_card(reason)).into());
@@ -47,6 +48,7 @@ impl CustomerAdmin {
             requests::validate_text("q", &body.q)?;
             all = client.cards_with_words(&entry.organiser, &body.q).await.map_err(unavailable)?;
         }
+        // Split the results into one entry per card, which makes `cards[0]` safe below.
         let mut cards = Vec::new();
         for (plan, mut found) in all {
             for card in std::mem::take(&mut found.cards) {
@@ -201,6 +203,7 @@ impl CustomerAdmin {
             Err(Refusal::Problem(problem)) => problem,
             Err(redirect) => return Err(redirect),
         };
+        // Only the kinds of rejection are compared, so the zeros in `SoldOut` are placeholders.
         let is = |rejection| problem.reason == Problem::rejected(rejection).reason;
         if is(Rejection::EntryRefused) {
             Ok(Verdict::refusal(Reason::AlreadyRedeemed, message!("members.inside")))

@@ -25,7 +25,7 @@ use crate::CustomerAdmin;
 use crate::directory::{public_id, unavailable};
 
 const PAGE_SIZE: u32 = 500;
-/// Keeps the pseudonyms of customers apart from those of buyer keys.
+/// A made-up partner ID, which keeps the pseudonyms of customers apart from those of buyer keys.
 const CUSTOMERS: PartnerId = PartnerId(u32::MAX - 7);
 
 pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
@@ -38,6 +38,7 @@ struct Source {
     customer: u128,
     event: SaleId,
     number: u32,
+    /// Whether the contact came from a merged duplicate. The customer's own contact is preferred.
     is_merged: bool,
 }
 
@@ -64,6 +65,7 @@ impl CustomerAdmin {
         let (mut buyers, mut sources) = (ReturningBuyers::new(secret), HashMap::new());
         let mut header = self.node.report_header("returning-buyers", None);
         let (client, mut refreshed) = (Customers::of(&**self.node.router()), BTreeSet::new());
+        // The organisers whose customers could not be brought up to date.
         let mut lagging = BTreeSet::new();
         for entry in self.node.events_visible_to(caller) {
             let (event, organiser) = (SaleId(entry.sale_id), &entry.organiser);
@@ -76,6 +78,7 @@ impl CustomerAdmin {
                 let orders = self
                     .node
                     .read(&replica, |sale, _| Vec::from_iter(page.filter_map(|number| counted_order(sale, number))));
+                // Ask the organiser for the customer of each order's contact.
                 let (orders, mut ids) = (orders.await?, BTreeMap::new());
                 let numbers = Vec::from_iter(orders.iter().filter_map(|(_, contact)| *contact));
                 if let Some(client) = &client
@@ -95,6 +98,7 @@ impl CustomerAdmin {
                         break;
                     }
                 }
+                // Count each order under its customer or, without one, under its buyer key.
                 for (order, contact) in orders {
                     let Some((&number, &(id, is_merged))) = contact.and_then(|it| ids.get_key_value(&it)) else {
                         buyers.add(&facts, &order);

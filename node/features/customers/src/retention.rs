@@ -1,5 +1,5 @@
 //! Periodically erases personal data whose retention period has ended, or whose order was never paid, in the sales that
-//! this node leads.
+//! this node leads. It also erases expired notes and references (*texts*), and organisers' expired invoices.
 //!
 //! This is not a leader task of the sale's actor, because only the cluster map knows the start of every event.
 
@@ -30,6 +30,7 @@ const ORDERS_PER_ROUND: u64 = 20_000;
 /// What a round may have to do for an event.
 struct Work {
     has_expired: bool,
+    /// Whether the vault has contact details from checkouts, which may have been abandoned.
     has_checkouts: bool,
 }
 
@@ -50,6 +51,7 @@ impl CustomerAdmin {
                         continue;
                     }
                     let work = self.retention_work(&sale, round).await;
+                    // If the cheap check failed, assume that there is work.
                     let work = work.unwrap_or(Work { has_expired: true, has_checkouts: true });
                     if !(work.has_expired || work.has_checkouts)
                         || !cluster.ready()
@@ -133,6 +135,7 @@ impl CustomerAdmin {
         self.expire_texts(&self.node.leading_replica(event_id)?, starts_at_ms).await
     }
 
+    /// Returns 0 for an event without a start time.
     pub(crate) fn starts_at_ms(&self, event_id: SaleId) -> Answer<u64> {
         Ok(self.node.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0))
     }
@@ -188,6 +191,7 @@ impl CustomerAdmin {
             let expire = Service::ExpireInvoices { before_day };
             self.node.run_for_actor(actor_id, IdempotencyKey::NONE, expire).await?;
         }
+        // An organiser has no start time.
         self.expire_texts(&replica, 0).await
     }
 

@@ -1,7 +1,7 @@
 //! Records an event's organiser and time zone before they change, so that earlier accounts keep them.
 //!
 //! A new organiser applies only from now on. A new time zone applies to all but the closed periods, so that a
-//! wrong one can still be corrected.
+//! wrong one can still be corrected. This file also serves settlements, which a former organiser may read.
 
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Refusal};
@@ -106,7 +106,7 @@ impl EventAdmin {
         Ok(())
     }
 
-    /// Fixes the time zone of the closed periods. Call it before the zone changes other than through a description.
+    /// Keeps the closed periods in the present time zone. Call it before a change of zone without `add_past_period`.
     pub(crate) async fn fix_closed_periods(&self, event_id: SaleId) -> Answer<()> {
         let until_ms = self.node.query(event_id, |sale, _| closed_until_ms(sale)).await?;
         let mut entry = self.node.event_entry(event_id)?;
@@ -128,7 +128,7 @@ impl EventAdmin {
     ) -> Answer<Settlement> {
         let entry = self.node.event_entry(event_id)?;
         let until_ms = period.bounds()?.1.unwrap_or(u64::MAX);
-        let left_ms = if call.caller.can_access(&entry.organiser) {
+        let owned_until_ms = if call.caller.can_access(&entry.organiser) {
             u64::MAX
         } else {
             let last = entry.details.past.iter().rfind(|it| call.caller.can_access(&it.organiser));
@@ -136,10 +136,10 @@ impl EventAdmin {
         };
         let from = period.from.clone();
         let whole = self.money.settlement(event_id, period).await?;
-        if until_ms <= left_ms {
+        if until_ms <= owned_until_ms {
             return Ok(whole);
         }
-        let until = Some(timestamp::format(left_ms as i64));
+        let until = Some(timestamp::format(owned_until_ms as i64));
         let mut visible = self.money.settlement(event_id, Period { from, until }).await?;
         visible.payouts = whole.payouts;
         visible.payouts.retain(|it| call.caller.can_access(&it.organiser));

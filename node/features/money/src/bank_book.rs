@@ -46,7 +46,8 @@ pub(crate) type Edit = Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, Me
 pub(crate) struct Book<'a> {
     pub node: &'a LocalNode,
     pub organiser: String,
-    /// False in test mode. The book then starts empty, and only the event records its money.
+    /// False in test mode. The book then starts empty, and only the event records its money. A stored book in turn
+    /// ignores the transfers of events in test mode.
     pub is_stored: bool,
     pub is_dry_run: bool,
 }

@@ -2,7 +2,8 @@
 //! the source of a new one, previews what a change to a member would end, and transfers keys to another member.
 //!
 //! A key that a key creates has the same source as its creator. Revoking the old key of a rotation therefore leaves the
-//! new one alone, and removing the member behind them ends both. A login has a source while its creator knows the password.
+//! new one alone, and removing the member behind them ends both. A *login* is a member who was created with a password.
+//! It has a source until the member replaces that password, which the creator knows.
 
 use onsale_admin::accounts::{member, roles_of};
 use onsale_admin::caller::auth_problem;
@@ -85,7 +86,7 @@ impl TeamAdmin {
         Ok(ended)
     }
 
-    /// Ends what was created by a login that has just ended with its own creator.
+    /// Ends the keys whose source has just ended with its own source. Storing a key unchanged makes the map end them.
     pub(crate) async fn end_indirect_access(&self) -> Answer<()> {
         let mut map = Map::clone(&self.node.map());
         while let Some(key) = end_next_level(&mut map) {
@@ -100,11 +101,12 @@ impl TeamAdmin {
         let former = self.editable_member(caller, &key_id)?.key_id;
         self.node.require_confirmation()?;
         let (source, map) = (self.key_source(caller)?, self.node.map());
-        let is_taken = |key: &ApiKey| key.access.as_ref().is_some_and(|it| it.source == former);
+        let is_taken_over = |key: &ApiKey| key.access.as_ref().is_some_and(|it| it.source == former);
+        // First end the unused links that the member's keys created. The second loop moves the keys themselves.
         for before in map.keys.values() {
             if let Some(access) = &before.access
                 && access.link_source != caller.key_id
-                && map.keys.get(&access.link_source).is_some_and(is_taken)
+                && map.keys.get(&access.link_source).is_some_and(is_taken_over)
             {
                 // This voids the link's signature, and the invitation then expires with the member's access.
                 let mut after = before.clone();
@@ -114,7 +116,7 @@ impl TeamAdmin {
         }
         let map = self.node.map();
         for before in map.keys.values() {
-            if is_taken(before) {
+            if is_taken_over(before) {
                 let mut after = before.clone();
                 // A login becomes independent, because it may be the caller or the caller's source.
                 after.access.get_or_insert_default().source =

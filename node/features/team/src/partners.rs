@@ -75,7 +75,8 @@ impl TeamAdmin {
                 && channel.map_or(added.id, u32::from) == u32::from(added.channel);
             return if is_retry { Ok(view(added)) } else { Err(Problem::rejected(Rejection::KeyReused).into()) };
         }
-        // Skip the reserved IDs of the shop and the venue's own box office, which are consecutive.
+        // The next ID follows the highest ordinary partner's. Skip those of agents (who have an `owner`), and the
+        // consecutive reserved IDs of the shop and the venue's own box office.
         let reserved = [shop::partner(), house_box_office::partner()];
         let last = map.partners.values().rfind(|it| !reserved.contains(it) && map.sellers.owner(it.id).is_none());
         let mut last = last.map_or(0, |partner| partner.id);

@@ -132,6 +132,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         // Whether returned tickets restore the rule's limits.
         reopens: reader.flag(reopens).unwrap_or(true),
     };
+    // An empty condition matches nobody, which is stored as a budget of 0.
     if has_empty_value(&mut fields, &["members", "channels", "types", "slot"]) {
         limits.budget = Some(0);
     }

@@ -62,13 +62,14 @@ pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
 /// Reads a list of payments. It keeps seconds, and repeats a merged date or text in each row that has an
 /// amount of its own. A merged amount counts once.
 pub fn read_bookings(file: &[u8]) -> io::Result<Vec<Sheet>> {
-    let is_amount = |cell: &Cell| {
+    // An amount is a number with at most a currency and a credit mark around it.
+    let looks_like_amount = |cell: &Cell| {
         let number = cell.text.trim_matches(|c: char| !c.is_ascii_digit());
         let is_date =
             cell.is_date || number.contains(['/', '-']) || (number.matches('.').count() == 2 && !number.contains(','));
         !is_date && !number.is_empty() && cell.text.len() - number.len() <= " EUR CR".len()
     };
-    let is_amount = |cell: &Cell| cell.text.len() < 40 && is_amount(cell);
+    let is_amount = |cell: &Cell| cell.text.len() < 40 && looks_like_amount(cell);
     let (mut sheets, mut cells, step_s) = (Vec::new(), 0, 1);
     for (mut sheet, merged) in read_sheets(file, step_s, None)? {
         merged::fill(&mut sheet, &merged, |cell| !is_amount(cell), |row| row.iter().any(is_amount))?;

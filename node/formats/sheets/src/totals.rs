@@ -8,6 +8,7 @@ use crate::Cell;
 pub const TOTALS: &str = "total totals subtotal grandtotal totalrows totalofrows summe zwischensumme gesamt gesamtsumme totale 合计 总计 小计";
 /// Further words that spreadsheet programs put beside the name of a group.
 const SUBTOTALS: &str = "soustotal subtotale ergebnis gesamtergebnis insgesamt totaal celkem razem 汇总";
+/// Words that may stand beside "total" without naming a group, as in "Total seats".
 const COUNTED: &str = "seats places capacity tickets guests orders amount général general plätze";
 const LABEL_BYTES_MAX: usize = 100;
 
@@ -67,7 +68,8 @@ impl<'a> Totals<'a> {
             (self.rows.len() > 1 && is_in(&self.sums))
                 || (self.rows.len() > self.group_start + 1 && is_in(&self.group_sums))
         };
-        // The row needs evidence: a number that is a sum, fewer cells than the last row, or a label seen before.
+        // The row needs evidence: a sum, fewer cells than the last row, or a known label. The branches are for a row
+        // without a label, one with a bare "Total", and one like "Stalls total".
         if is_unlabelled {
             row.iter().all(is_sum)
         } else if groups.iter().any(String::is_empty) {

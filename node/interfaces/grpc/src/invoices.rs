@@ -32,7 +32,8 @@ pub(crate) async fn get(
         return Ok(response);
     };
     let decryptor = Decryptor::unmasked(partners.router.master_file(), actor);
-    // After an erasure only staff see the customer. A correction before payment also removes one from the event.
+    // Show a customer only while the event knows them, which an erasure ends. A correction before payment also
+    // ends that, so the documents before the last known advance invoice show theirs too.
     let last_advance =
         records.iter().rposition(|(it, is_known)| *is_known && matches!(it.document.source, Source::Advance { .. }));
     let documents = Vec::from_iter(records.iter().map(|(it, _)| Arc::clone(&it.document)));

@@ -125,6 +125,7 @@ fn replace(scope: &KeyScope, method: usize, fields: Fields<'_>) -> Result<Refere
     let reference = Reference(validate(text)?.into());
     text.clear();
     *key = key::derive(&scope.salt, scope.partner, event_id, method, &reference.0);
+    // Each attempt gets its own hold ID, which `placed_id` recovers on a retry. See `attempt`.
     if let Some(hold_id) = hold_id.filter(|it| it.is_empty()) {
         let random: [u8; attempt::LEN] =
             onsale_auth::secret::random().map_err(|error| invalid(&format!("cannot be given a hold ID: {error}")))?;

@@ -294,6 +294,7 @@ impl Drop for Uninterrupted {
 
 /// Counts the sign-in pages separately, so that they stay open to a network that has used up its allowance.
 fn limit_requests(cx: &Context, route: &Route, limit: &Limit) -> Result<(), Error> {
+    // The scope is 1 for those pages, and 0 for all others.
     let scope = route.pattern.starts_with("/sign-in").into();
     cx.check_rate_limit(limit, &sign_in::client(cx, scope), 1)
 }

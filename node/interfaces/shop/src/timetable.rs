@@ -1,4 +1,7 @@
 //! The times at which a train calls at its stops, and at which tickets start and end.
+//!
+//! A time of 0 is unset: the event has no date or no end, the ticket starts with its event, or entry never closes.
+//! An event's inventory lists its stops. A `Visit` is the period in which a ticket's holder is expected.
 
 use onsale_units::visit::{TicketTimes, Visit};
 
@@ -6,27 +9,27 @@ use crate::offer::Sale;
 use crate::prelude::*;
 
 /// Returns the time at a stop, with its date if the train has run past midnight.
-pub fn time(cx: &Context, event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<String> {
+pub fn time(cx: &Context, event: &api::Event, inventory: &api::GetInventoryResponse, stop: usize) -> Option<String> {
     let (zone, start_ms) = (event.time_zone.as_str(), event.starts_at_ms);
-    let at_ms = stop_ms(event, line, stop)?;
+    let at_ms = stop_ms(event, inventory, stop)?;
     Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) { cx.time(at_ms, zone) } else { cx.date_time(at_ms, zone) })
 }
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
 pub(crate) async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
-    let line = cx.inventory(event.event_id, TtlSecs(1)).await.ok()?;
+    let inventory = cx.inventory(event.event_id, TtlSecs(1)).await.ok()?;
     let label = |name: &str| {
-        let stop = line.stops.iter().position(|stop| stop == name)?;
+        let stop = inventory.stops.iter().position(|stop| stop == name)?;
         let stop_name = cx.name(event, name);
-        Some(format!("{stop_name} {}", time(cx, event, &line, stop)?))
+        Some(format!("{stop_name} {}", time(cx, event, &inventory, stop)?))
     };
     let (from, to) = (label(&trip.from_stop)?, label(&trip.to_stop)?);
     Some(format!("{from} → {to}"))
 }
 
 /// Returns when the train calls at a stop. Without a timetable, only the first stop has a time: the event's start.
-pub(crate) fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
-    let minutes = line.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
+pub(crate) fn stop_ms(event: &api::Event, inventory: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
+    let minutes = inventory.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
     (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
 }
 
@@ -35,6 +38,7 @@ pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Eve
     let tickets = hold.tickets.iter().filter(|it| !it.is_undated);
     let times = Vec::from_iter(tickets.map(|ticket| {
         let entry = ticket.entry.unwrap_or_default();
+        // Older nodes omit `starts_ms`. If entry opens after the event's start, the ticket is for a later day.
         let later_day_ms = Some(entry.from_ms).filter(|it| *it as i64 > sale.event.starts_at_ms);
         TicketTimes {
             section: ticket.section,
@@ -46,6 +50,7 @@ pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Eve
     spanning(&sale.event, &times)
 }
 
+/// Works like `at_held_time` for issued tickets.
 pub(crate) fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
     spanning(event, &ticket_times(tickets))
 }
@@ -53,6 +58,7 @@ pub(crate) fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api
 pub(crate) fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
     let dated = tickets.iter().filter(|it| !it.is_undated);
     Vec::from_iter(dated.map(|ticket| {
+        // The start of the time slot or the departure. Each is 0 if the ticket has none.
         let timed_ms = ticket.slot_starts_ms.max(ticket.departs_ms);
         TicketTimes {
             section: ticket.section,
@@ -77,13 +83,13 @@ pub(crate) async fn extend_to_arrivals(
     if tickets.iter().all(|it| it.departs_ms == 0) {
         return;
     }
-    let Ok(line) = cx.inventory(event.event_id, TtlSecs(1)).await else {
+    let Ok(inventory) = cx.inventory(event.event_id, TtlSecs(1)).await else {
         return;
     };
     for ticket in tickets {
         if let Some(trip) = &ticket.trip
-            && let Some(stop) = line.stops.iter().position(|it| *it == trip.to_stop)
-            && let Some(arrival_ms) = stop_ms(event, &line, stop)
+            && let Some(stop) = inventory.stops.iter().position(|it| *it == trip.to_stop)
+            && let Some(arrival_ms) = stop_ms(event, &inventory, stop)
             && let Some(visit) = visits.iter_mut().find(|it| it.starts_ms == ticket.departs_ms as i64)
         {
             visit.ends_ms = visit.ends_ms.max(arrival_ms);
@@ -95,11 +101,11 @@ pub(crate) async fn extend_to_arrivals(
 fn spanning(event: &api::Event, times: &[TicketTimes]) -> api::Event {
     let (visits, mut event) = (visits(event, times), event.clone());
     if let Some(first) = visits.first().filter(|_| !times.is_empty()) {
-        // Slots and departures have no end, so the period ends 1 ms after the last start.
+        // `section` is set if a visit has its own start. Without an end, as for a slot, such a visit lasts 1 ms.
         let end = |it: &Visit| it.end_ms().or(it.section.map(|_| it.starts_ms + 1));
         event.starts_at_ms = first.starts_ms;
         event.ends_at_ms = visits.iter().filter_map(end).max().unwrap_or(0);
-        // The end of the sale says nothing about these tickets.
+        // Otherwise `format::last_ms` could extend the period until the sale closes.
         event.sale_closes_at_ms = 0;
     }
     event

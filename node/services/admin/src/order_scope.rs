@@ -76,6 +76,8 @@ impl LocalNode {
             let partner = caller.sells_as.map_or(OPERATOR, |(partner, _)| partner);
             // A box-office key always belongs to one organiser.
             let entry = map.sellers.agent(caller.tenant(), partner.0);
+            // An agent or an excluded partner is always confined. Otherwise the key's setting decides. Without one, the
+            // venue's own box office handles all orders, and each event's policy decides for the others.
             let is_outsider = entry.is_some_and(|it| it.is_excluded) || self.agent_of(caller).is_some();
             let explicit = if is_outsider { Some(false) } else { explicit };
             let is_venue_box_office = caller.sells_as == Some(crate::house_box_office::SELLER);

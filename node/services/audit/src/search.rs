@@ -31,7 +31,7 @@ type SortKey<'a> = (u64, &'a str, u64);
 pub struct Search {
     query: Query,
     from_ms: u64,
-    /// Earlier records belong to later pages, because some logs of their time are not loaded.
+    /// Earlier records belong to later pages, because some logs of their time are not loaded. It is 0 if all are.
     loaded_from_ms: u64,
     /// When each event moved to the caller's organiser. Its earlier records are another organiser's.
     arrivals_ms: BTreeMap<SaleId, u64>,
@@ -100,7 +100,8 @@ impl Search {
         }
     }
 
-    /// Takes the period of each archived event's records, and returns the events that this page does not need.
+    /// Returns the archived events that this page need not load, given the times of each one's first and last record.
+    /// If more than `ARCHIVED_PER_PAGE` of them end within the range, the page stops early, at `loaded_from_ms`.
     pub fn skip_archived(&mut self, periods_ms: &[(SaleId, (u64, u64))]) -> BTreeSet<SaleId> {
         let mut ends_ms = Vec::from_iter(periods_ms.iter().map(|(_, (_, last_ms))| *last_ms));
         ends_ms.retain(|last_ms| (self.from_ms..self.end.0).contains(last_ms));
@@ -145,6 +146,7 @@ impl Search {
             let summary = logs[log].summary(index);
             if summary.is_some_and(|summary| self.wants(&summary) && !is_of_deleted_event(&summary))
                 && let Some(line) = logs[log].line(index)
+                // Hide records from before the event came to the caller's organiser. `None` always passes.
                 && line.event_id.and_then(|id| self.arrivals_ms.get(&id)) <= Some(&key.0)
             {
                 lines.push(self.redact(line));

@@ -62,7 +62,7 @@ pub struct CarriedOver {
     pub reinstated: usize,
     /// The operator's tasks in another cluster that gets only the gap file, as after a forced takeover.
     pub manual_steps: Vec<String>,
-    /// The last states of the organisers whose bank books are still undone, by actor.
+    /// The last states of the organisers whose later bank bookings have not been brought back yet, by actor.
     pub later_books: BTreeMap<SaleId, Arc<Organiser>>,
 }
 
@@ -104,14 +104,15 @@ pub fn prepare(restore: &mut RestoreState) -> Result<CarriedOver> {
             let mut sale = unpack(stored)?;
             // `changed` is the last state if it differs. `last` is `None` only if the event was deleted.
             let mut changed = later.get(&event).filter(|last| **last != stored).map(|last| unpack(last)).transpose()?;
-            // An organiser keeps the consents of its last state, which lacks the withdrawals behind a hole.
+            // An organiser keeps the consents of its last state. That state lacks the withdrawals that follow a hole
+            // (a missing part of the log), so they are applied here.
             for command in restore.facts.withdrawals.get(&event).into_iter().flatten() {
                 apply(changed.as_mut().unwrap_or(&mut sale), OPERATOR, command.clone().into());
             }
             let last = changed.as_ref().or(later.get(&event).map(|_| &sale));
             // Repeat the later erasures of personal data.
             let mut erased = erased_envelopes(&sale, last);
-            // Entries after a hole (a missing part of the log) cannot be replayed, so `last` lacks their erasures.
+            // Entries after a hole cannot be replayed, so `last` lacks their erasures.
             let after_hole = restore.facts.erased.get(&event).into_iter().flatten();
             erased.extend(after_hole.filter(|number| sale.vault().get(**number).is_some()));
             let paid_later = changed.as_ref().map(|last| paid_later(&sale, last));
@@ -122,7 +123,7 @@ pub fn prepare(restore: &mut RestoreState) -> Result<CarriedOver> {
             erase(&mut sale, erased);
             opened.extend((sale.phase() != Phase::Announced).then_some(event));
             let is_cancelled = |sale: &Sale| sale.after_sale_header().status == EventStatus::Cancelled;
-            let was_cancelled = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
+            let was_cancelled_later = changed.as_ref().is_some_and(is_cancelled) && !is_cancelled(&sale);
             let undone = rewound.events.entry(event.0).or_default();
             let mut state = carry_forward(&sale, changed.as_ref(), &paid_later.unwrap_or_default())?;
             // The restore runs the resolver itself, and the next takeover's term may be lower than the last one's.
@@ -166,6 +167,8 @@ pub fn prepare(restore: &mut RestoreState) -> Result<CarriedOver> {
                 let has_orders = lines.iter().any(|it| it.request.acknowledged == Acknowledged::Confirmed);
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
                 let is_recorded = report.has_recording(event);
+                // The changes in `until_reinstated` count as lost if this restore does not reinstate, or if one of
+                // them requires a pause and no recording can bring it back.
                 if !restore.reinstates || (!is_recorded && until_reinstated.needs_pause) {
                     undone.changes.extend(until_reinstated.changes);
                     undone.needs_pause |= until_reinstated.needs_pause;
@@ -207,7 +210,7 @@ pub fn prepare(restore: &mut RestoreState) -> Result<CarriedOver> {
                     ));
                 }
             }
-            if was_cancelled {
+            if was_cancelled_later {
                 report
                     .manual_steps
                     .push(format!("pause event {event} now, and cancel it again after `orders reinstate`"));

@@ -149,9 +149,11 @@ fn has_begun(store: &Store) -> Result<bool> {
 pub fn delete_replaced(location: &Store, own: &Store, until_ms: u64) -> Result<usize> {
     let own_name = own.to_string();
     let (_, own_number) = split(&own_name);
-    let (mut is_due, mut deleted) = (false, 0);
+    let (mut is_replaced_long_enough, mut deleted) = (false, 0);
+    // Go from newest to oldest. Once a generation began before `until_ms`, all older ones were replaced before then.
+    // A start time of 0 is unknown, and proves nothing.
     for (_, store) in all(location)?.range(..=own_number).rev() {
-        if is_due {
+        if is_replaced_long_enough {
             for dir in store.dirs()? {
                 if layout::group_of(&dir).is_some() || [HEADS, REPAIRS, UPLOADS].contains(&dir.as_str()) {
                     let names = Vec::from_iter(store.list(&dir)?.into_iter().map(|(name, _)| format!("{dir}/{name}")));
@@ -160,7 +162,7 @@ pub fn delete_replaced(location: &Store, own: &Store, until_ms: u64) -> Result<u
                 }
             }
         } else {
-            is_due = Claim::read(store)?.is_some_and(|it| (1..until_ms).contains(&it.started_ms()));
+            is_replaced_long_enough = Claim::read(store)?.is_some_and(|it| (1..until_ms).contains(&it.started_ms()));
         }
     }
     Ok(deleted)

@@ -122,18 +122,20 @@ impl Recording {
             continues(&self.base, current),
             "the recording belongs to another event, or to a later restore point than this cluster's"
         );
-        let is_plan_only = self.has_revisions() && !self.has_changed_orders();
+        // Widen the venue to the recorded seating plan if necessary, and decide which orders come back.
+        let has_only_revisions = self.has_revisions() && !self.has_changed_orders();
         let widened = match revision::widen(&self.recorded, current) {
             // No order needs the recorded plan, so a revision since the restore takes precedence.
-            Err(_) if is_plan_only => None,
+            Err(_) if has_only_revisions => None,
             widened => widened?,
         };
         let versions = Versions::new(&self.base, &self.recorded, widened.as_ref().unwrap_or(current));
         let mut plan = self.plan(&versions, current, choices);
-        if is_plan_only && widened.is_some() {
+        if has_only_revisions && widened.is_some() {
+            // This pseudo-order reports a change that belongs to no order.
             plan.report.changed.insert(record::TRANSFERS);
         }
-        let adopts_plan = widened.is_some() && !plan.report.changes_nothing();
+        let adopts_revisions = widened.is_some() && !plan.report.changes_nothing();
         let mut state =
             if plan.report.changes_nothing() { current.clone() } else { assemble::merged_state(&versions, &mut plan) };
         let is_resumed = plan.report.unfit.is_empty() && crate::rewind::resume_reinstated(&mut state);
@@ -162,7 +164,7 @@ impl Recording {
         }
 
         hall_move::adopt_numbering(&mut state, &self.recorded, &plan.report.changed);
-        if adopts_plan {
+        if adopts_revisions {
             hall_move::adopt_announcement(&mut state, [&self.base, &self.recorded, current]);
             revision::adopt(&mut state, [&self.base, &self.recorded, current])?;
         }
@@ -180,8 +182,8 @@ impl Recording {
         Ok((sale, plan.report))
     }
 
-    /// Also refuses the new order of an exchange whose old order is skipped, because it would have no money. The old
-    /// event reports that itself, unless it has refused its whole recording.
+    /// Calls `plan::make`, and also refuses the new order of an exchange whose old order is skipped, because it would
+    /// have no money. The old event reports that itself, unless it has refused its whole recording.
     fn plan(&self, versions: &Versions<'_>, current: &SaleState, choices: &Choices) -> plan::Plan {
         let reversed = self.reversed_orders(current);
         let first = plan::make(versions, choices, &reversed);

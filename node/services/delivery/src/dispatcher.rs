@@ -171,6 +171,7 @@ impl Dispatcher {
     }
 
     /// Returns the one of an event's destinations that emails a partner's buyers. It prefers the partner's own.
+    /// A listed destination that cannot be opened is an error only if no other one fits.
     pub fn listed_route(
         &self,
         map: &Map,

@@ -1,5 +1,5 @@
 //! A partner's feed and statement across events. Any node asks each group's leader for its part, so a node that is cut
-//! off fails instead of answering from stale data.
+//! off fails instead of answering from stale data. `active_events` selects the events of a period in the same way.
 
 mod entries;
 mod feed;

@@ -186,6 +186,7 @@ impl Invoices {
     }
 
     /// Files the orders of an event that this node leads. Each stays with the organiser that sold it.
+    /// `replaces_receipt` reissues a *receipt*, a document from before the seller's details were complete.
     pub fn file<'a>(
         &'a self,
         replica: &'a SaleHandle,

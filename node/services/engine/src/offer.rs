@@ -53,15 +53,15 @@ struct SingleTicket<'a> {
     fare: u16,
 }
 
-/// Returns the opening time, taken from the waiting room, sales window or policy, or 0 if it is unknown.
+/// Returns the later of the waiting room's and the sales window's openings, else the policy's, or 0 if unknown.
 pub fn opens_at_ms(sale: &Sale) -> u64 {
     let room = sale.room().map(|room| room.plan().open_at_ms);
     room.max(sale.sale_opens_ms()).unwrap_or(sale.policy().opens_at_ms)
 }
 
 impl Offer {
-    /// Copies a sale's offer. With `listed`, it covers only those sections of a long calendar, and the next slots with
-    /// tickets.
+    /// Copies a sale's offer. With `listed`, a long calendar of time slots is cut to those sections and the ones that
+    /// `slots::outlook` adds.
     pub fn of(sale: &Sale, listed: Option<&[u16]>, channel: ChannelId, now_ms: u64) -> Offer {
         let phase = sale.phase_at(now_ms);
         // An announced sale is described as it will open, with its first batches.
@@ -75,6 +75,7 @@ impl Offer {
             supply.retain(|place| place.available > 0 || !is_retired(sale, place));
         }
         let add_ons = Vec::from_iter(supply.iter().filter(|place| place.is_add_on).map(price_location));
+        // Subtract the standing places that are kept for renewals, and apply the channel's limit in each section.
         let mut kept_for_renewals = 0;
         for place in &mut supply {
             let for_renewals = place.available.min(sale.kept_standing(place.section));

@@ -56,7 +56,7 @@ pub enum SearchFailure {
     NotReady,
 }
 
-/// Who has asked for a person's data. Only staff may follow the links that could lead to a stranger's.
+/// Who has asked for a person's data. Only staff follow links, such as subjects, that may lead to a stranger's.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Requester {
     Staff,

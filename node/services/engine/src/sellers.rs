@@ -54,6 +54,7 @@ impl SellerRule {
             return false;
         }
         let is_invited = || self.map.grants(event, partner).any(|it| !it.is_withdrawn);
+        // A partner that has an owner is an organiser's agent, and always needs an invitation.
         if sellers.owner(partner).is_some() {
             return is_invited();
         }
@@ -86,6 +87,7 @@ impl SellerRule {
     fn sellers(&self, event: &SaleEntry, history: u64) -> Arc<Sellers> {
         let is_restricted = self.map.sellers.restricted.contains(&event.sale_id);
         let all = self.map.partners.keys().copied().chain([0, OWN_SHOP.0.into(), HOUSE_BOX_OFFICE.0]);
+        // The exceptions are the admitted partners of a restricted event, and the excluded ones of any other.
         let exceptions: BTreeSet<_> = all
             .filter(|id| {
                 self.map.sellers.is_known_to(&event.organiser, *id) && self.admits(event, *id) == is_restricted
@@ -104,7 +106,7 @@ pub fn hides_draft(router: &dyn Router, event: SaleId, partner: PartnerId) -> bo
     if !map.listings.get(&event.0).is_some_and(|it| it.0.is_draft) {
         return false;
     }
-    // The shop reads a private sale for every visitor, so it is spared the pass over all keys.
+    // Keys only admit more partners, so first try without scanning them. The shop calls this for every visitor.
     let without_keys = SellerRule { map, box_offices: BTreeSet::new(), bound: BTreeSet::new() };
     !without_keys.lists(event, partner) && !SellerRule::of(router).lists(event, partner)
 }

@@ -149,7 +149,7 @@ impl Columns {
         Ok((columns, report))
     }
 
-    /// Returns whether any column says that a row is not valid. Fails if none does, and one leaves doubt.
+    /// Returns whether any column says that a row is not valid. Otherwise an undecided status or a doubt is an error.
     pub(crate) fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
         let meanings = || self.statuses.iter().map(|(column, all)| (*column, all[text_in(row, *column)]));
         let mut flags = self.fields.iter().filter(|(_, field)| **field == SKIP_IF_SET);
@@ -227,6 +227,7 @@ impl Columns {
         if self.kind == "guests" { "rsvp" } else { STATUS }
     }
 
+    /// Takes the field from any other column, unless several may have it. `table` knows only the first status column.
     fn assign(&mut self, column: u32, field: &'static str) {
         let field = if field == STATUS { self.status_field() } else { field };
         let is_status = field == self.status_field();
@@ -237,7 +238,7 @@ impl Columns {
         self.table.assign(column, (is_single || is_first_status).then_some(field));
     }
 
-    /// Returns whether the layout is known.
+    /// Assigns the columns of a known layout, and returns whether the file has one. `is_own` marks Onsale's exports.
     fn apply_layout(&mut self, names: &[&'static str]) -> bool {
         let Some(layout) = layouts::find(&self.headings) else { return false };
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
@@ -334,6 +335,7 @@ impl Columns {
                 Some(VALID) => Some(true),
                 Some(SKIP) => Some(false),
                 Some(_) => None,
+                // A blank is valid only if the whole column is blank.
                 None if text.is_empty() => (values.len() == 1).then_some(true),
                 // "Yes" is not an acceptance under a heading such as "Declined".
                 None if is_denying && status::yes_or_no(text).is_some() => None,

@@ -46,7 +46,7 @@ pub struct MemberImport {
     pub report: ImportReport,
     pub changes: Changes,
     pub cards: Vec<CardChange>,
-    /// The changes of cards that exist already.
+    /// The new dates of existing cards. `cards` has those of the new ones.
     pub older_cards: Vec<CardChange>,
 }
 
@@ -158,6 +158,7 @@ pub fn read(
         }
     }
     let Reader { mut import, listed, without_email, undated, redated, .. } = reader;
+    // Only members without a number, whose orders have an empty reference, are identified by name and address.
     crate::corrections::check(&event, "", &listed, &import.changes, &mut import.report);
     import.report.skip_rows("members.skipped", &skipped);
     import.report.note_rows("members.no_email", &without_email);
@@ -214,6 +215,7 @@ impl Reader<'_> {
         };
         let exported = (self.find_card)(sale, event_id, row.text("onsale_card"));
         let (id, is_erased) = order_id(&self.import.changes.seller, &[event_id], &identity, &[sale]);
+        // Prefer the card that an Onsale export names, unless its import was undone.
         let (order, place) = exported
             .and_then(|card| Some((sale.nth_order(card.order)?, card.place)))
             .filter(|(order, _)| !sale.is_undone_order(*order))

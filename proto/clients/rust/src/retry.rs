@@ -252,6 +252,7 @@ impl Retrier {
         }
         let left = call.deadline.saturating_duration_since(Instant::now() + ATTEMPT_MIN);
         if let Some(key) = request.key() {
+            // Replace a key whose timestamp was refused, if it was generated here and no attempt may have used it.
             let may_replace = !call.is_uncertain && (1..=NEW_KEYS_MAX).contains(&call.new_keys);
             if failure.blames_clock() && may_replace && !left.is_zero() {
                 key.clear();
@@ -283,8 +284,9 @@ impl Retrier {
 
 /// Returns whether a failure shows that the call's earlier attempts had no effect either.
 ///
-/// An event does not remember a rejection under a reference, or that of a hopeless hold. An attempt that is delayed in
-/// a hung node can then still succeed, unless the cause is permanent. That is accepted only for a hold, which expires.
+/// An attempt that is delayed in a hung node can still succeed, unless the rejection is permanent or the event
+/// remembers it under the key. It remembers none under a reference, and may forget those in the second arm below,
+/// which a leader can give without a log entry. That risk is accepted only for a hold, which expires.
 fn settles(method: usize, failure: &Failure) -> bool {
     let cannot_succeed_later = match &*failure.reason {
         "HOLD_CONFIRMED" | "HOLD_EXPIRED" | "HOLD_RELEASED" | "KEY_REUSED" | "ORDER_CANCELLED" => true,

@@ -127,6 +127,7 @@ impl Session {
             state.calls.push(None);
         }
         state.calls[call_id as usize] = Some(Pending { caller: Some(caller), until });
+        // A message's first call wakes the writer, and starts the stream if there is none.
         if batch.count == 1 {
             let is_new = state.writer.is_none();
             state.refused_until = None;
@@ -141,8 +142,8 @@ impl Session {
         Some(answer)
     }
 
-    /// Returns the next message, or `None` once the stream of `writer` has ended. It never waits for a timer, only for
-    /// tasks that are ready to run.
+    /// Returns the next message, or `None` once the stream of `writer` has ended. It yields to other tasks for as long
+    /// as the message grows, up to `YIELDS_MAX` times.
     async fn next_message(&self, writer: &Arc<Notify>) -> Option<Bytes> {
         let (mut count, mut yields) = (0, 0);
         let batch = loop {

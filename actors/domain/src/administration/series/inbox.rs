@@ -110,6 +110,7 @@ impl Sale {
         let inbox = self.series_inbox_mut();
         let inherited = inbox.inherited.entry(organiser).or_default();
         let (since, is_full) = (inherited.details.version, inbox.updates.len() >= UPDATES_MAX);
+        // A full inbox drops the update. A restated edit is skipped if this date has already received it.
         let skipped = edit.take_if(|it| is_full || is_restated && it.version <= inherited.edit_version);
         if !is_full && (edit.is_some() || details.version > since) {
             if details.version >= since {
@@ -138,6 +139,7 @@ impl Sale {
                 self.send(organiser, Message::RestatedEdit { details: Arc::clone(details), received });
             }
             let (details, since) = (Arc::clone(details), details.version);
+            // Version 0 means that the details have never changed.
             if since == 0 {
                 continue;
             }

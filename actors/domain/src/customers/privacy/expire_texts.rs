@@ -82,6 +82,7 @@ impl Sale {
         }
     }
 
+    /// Returns the terms of all texts, whether or not they are due.
     pub fn text_terms(&self) -> impl Iterator<Item = TextTerm> {
         self.texts(self.retention(0), u64::MAX).map(|(_, term)| term)
     }
@@ -89,7 +90,8 @@ impl Sale {
     fn overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> impl Iterator<Item = TextOwner> {
         let retention = self.retention(starts_at_ms);
         let ends_ms = retention.earliest_ms;
-        // The leader asks every minute, so the orders are read only if one of them can be due.
+        // The leader asks every minute, so the orders are read only if the earliest possible term is due. After any
+        // erasure, that term may have no period at all. Without a date, it counts from the first order.
         let first_ms = self.nth_order(0).and_then(|it| self.orders.get(it)).map_or(0, |it| it.placed_at_ms);
         let keep_ms = if self.vault.header().erased > 0 { 0 } else { self.texts_keep_ms() };
         let may_be_due = TextTerm { at_ms: if ends_ms == 0 { first_ms } else { 0 }, keep_ms }.is_due(ends_ms, now_ms);

@@ -132,6 +132,8 @@ impl Sale {
             && protocol.transaction(id).is_none_or(|it| it.status == Status::Committed)
     }
 
+    /// Judges the watched order `own`, which was exchanged for `next`. Returns `None` to keep watching.
+    /// `is_abandoned` means that a transaction of the order was reversed.
     fn verdict(&self, own: Link, next: Link, is_abandoned: bool) -> Option<Verdict> {
         let ((event, order), (next_event, next_order)) = (own, next);
         if self.orders.get(order).is_some() {

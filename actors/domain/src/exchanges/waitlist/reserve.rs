@@ -1,4 +1,4 @@
-//! Holds available tickets for the parties of the waiting list.
+//! Decides who may join the waiting list, holds available tickets for its parties, and ends those *reservations*.
 
 use std::sync::Arc;
 
@@ -77,6 +77,7 @@ impl Sale {
             match self.seating.check_hold(party.hold, party.partner) {
                 Err(_) => self.vault.remove_visitor(party.visitor),
                 Ok(_) if self.vault.visitor(party.visitor).is_some() => return true,
+                // The party has gone, but its hold stays if a payment or a basket depends on it.
                 Ok(_) if self.orders.check_no_open_payment(party.hold).is_err() => {}
                 Ok(_) if self.basket_of_hold(party.hold).is_some() => {}
                 Ok(held) => _ = self.release_held(held, changes),
@@ -171,6 +172,7 @@ impl Sale {
     /// has their start time.
     fn pick_for(&mut self, party: &Party, supply: &[Supply]) -> Option<(Picked, Option<NewPrice>, u16)> {
         let count = u16::from(party.wanted.tickets);
+        // The empty choice comes first, and selects the default ticket type.
         let mut choices = vec![Vec::new()];
         if let Some((_, current)) = self.price_list() {
             let kinds = current.list.types.iter().filter_map(|it| ShortString::new(&it.id));

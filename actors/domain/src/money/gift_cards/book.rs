@@ -101,6 +101,8 @@ impl Book {
         self.changed.insert(key);
     }
 
+    /// Stores the entries of an event's report. It refuses an import of a code that is already issued, and an entry
+    /// without a card in its currency. `decide` answers new reservations afterwards.
     fn receive(&mut self, event: SaleId, report: &Report, now_ms: u64, outbox: &mut Outbox) {
         self.events.insert(event);
         if report.is_complete {
@@ -196,6 +198,7 @@ impl Book {
             let Some(mut reservation) = entry.reservation else {
                 continue;
             };
+            // A reservation without a hold refunds the card's own purchase, which a block or a dispute does not stop.
             let (request, is_allowed) = (reservation.request, is_usable || reservation.hold.is_none());
             if reservation.is_granted.is_none() {
                 let need = reservation.limit.saturating_sub(entry.debited).max(0);

@@ -127,7 +127,7 @@ impl Invoices {
         day.push(Entry { document: Packed::new(&document), refers_to, customer });
     }
 
-    /// Removes a document from before a day, and returns its customer.
+    /// Removes a document from before a day, if there is one. The inner value is its customer's number in the vault.
     pub(crate) fn pop_before(&mut self, day: u32) -> Option<Option<u32>> {
         let mut first = self.days.first_entry().filter(|it| *it.key() < day)?;
         let Entry { document, customer, .. } = Arc::make_mut(first.get_mut()).pop()?;

@@ -79,6 +79,7 @@ impl Sale {
             let entries = (cursor.outbox..self.outbox_len()).filter_map(|it| self.outbox_entry(it));
             let issued = entries.filter(|it| matches!(it.topic, OutboxTopic::Invoiced { .. }));
             orders.extend(issued.filter_map(|it| self.nth_order(it.subject)));
+            // An `invoice_to` tag of 0 means no billing address.
             let entries = (cursor.vault..self.vault.total_stored()).filter_map(|it| self.vault.get(it));
             let billed = entries.filter(|it| it.envelope.tags.invoice_to != 0);
             orders.extend(billed.filter_map(|it| it.origin.order()));
@@ -115,7 +116,8 @@ impl Sale {
         let last_filed = (0..issued.len()).rfind(|index| self.filed_as(order, *index, filed).is_some());
         let mut first = last_filed.map_or(0, |index| index.saturating_add(1));
         let (mut drafts, mut is_replacement) = (Vec::new(), false);
-        // The balances differ if the advance invoice was for another customer, or if a restore has undone a document.
+        // A replacement voids what is filed, and starts again from an invoice. It is also needed if the balances
+        // differ: the advance invoice was for another customer, or a restore has undone a document.
         let is_consistent = || balance(filed) == Invoice::balance(issued.get(..first).unwrap_or_default());
         if !issued.is_empty() && (reissues || first < issued.len() && !is_consistent()) {
             drafts.extend(self.void_draft(filed));
@@ -136,7 +138,8 @@ impl Sale {
         drafts
     }
 
-    /// Returns the first document that was filed for an element of `Sale::invoices`.
+    /// Returns the first document filed for an element of `Sale::invoices`. An equal advance invoice counts for the
+    /// first element.
     pub fn filed_as<'a>(&self, order: OrderId, index: usize, filed: &'a [Arc<Document>]) -> Option<&'a Arc<Document>> {
         let issued = self.invoices(order).get(index)?;
         let source = Source::Issued { index: index as u32, at_ms: issued.at_ms };
@@ -151,6 +154,7 @@ impl Sale {
         })
     }
 
+    /// Voids an advance invoice whose hold has ended or whose customer has changed, and drafts one that is due.
     fn advance_drafts(&self, order: OrderId, filed: &[Arc<Document>]) -> Vec<Draft> {
         let wanted = self.billed_checkout(order).filter(|(hold, _)| {
             let is_awaited = self.payment(order).is_some_and(|it| it.is_processing() && it.transfer().is_some());
@@ -183,6 +187,7 @@ impl Sale {
         drafts
     }
 
+    /// Returns a credit note for the balance of the `filed` documents, if any is left.
     fn void_draft(&self, filed: &[Arc<Document>]) -> Option<Draft> {
         let draft = Draft {
             source: Source::Void,

@@ -22,6 +22,7 @@ pub struct Holders {
     pub tax_paid_out_from_ms: Option<u64>,
 }
 
+/// The holder and the platform's fee of one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holding {
     pub provider: ShortString,
@@ -146,6 +147,7 @@ impl Ledger {
             let Some(holding) = holders.holding(name, iban, at_ms) else {
                 continue;
             };
+            // Set the draft aside, to get the legs of this charge alone.
             let outer = core::mem::take(&mut self.drafted);
             self.draft_charges(payment, core::slice::from_ref(charge), 1);
             let legs = core::mem::replace(&mut self.drafted, outer);
@@ -189,7 +191,8 @@ impl Ledger {
         self.derive_transfer(holders, &legs, now_ms);
     }
 
-    /// Moves legs to their holder's accounts. Returns the number of the holder's custodian.
+    /// Moves legs to their holder's accounts, and returns the number of its custodian. An organiser's bank movements
+    /// and provider costs go to its own funds.
     fn derive_legs(&mut self, holders: &Holders, holding: &Holding, legs: &[Leg], sign: i64) -> u32 {
         let (name, organiser) = (holding.provider, holding.organiser.as_str());
         let provider = if holders.holder(Custodian::Provider(name)) == Some(organiser) {
@@ -213,6 +216,7 @@ impl Ledger {
         provider
     }
 
+    /// Adds a pair of legs to `derived`, which is swapped in because `draft` writes only to `drafted`.
     fn derive(&mut self, debit: Account, credit: Account, currency: Currency, amount: i64) {
         if debit != credit && amount != 0 {
             core::mem::swap(&mut self.drafted, &mut self.derived);

@@ -1,5 +1,5 @@
 //! Decides who pays the refunds that no payment provider pays: the order's partner, another box-office *counter* that
-//! took the money at its till, or a bank account's holder.
+//! took the money at its till, or a bank account's holder. Partner 0 is the organiser's own counter.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, PartnerId};
@@ -29,6 +29,7 @@ impl Sale {
             (self.collected_by_other_counters(order) > 0)
                 .then(|| collector(self.first_order(order)).unwrap_or(PartnerId(0)))
         };
+        // An order from an exchange inherits the counter of its purchase. A lease has none.
         let own_counter = counter_of(self.orders.get(order)?.partner);
         collector(order).or_else(inherited).filter(|it| *it != own_counter && self.lease(order).is_err())
     }
@@ -47,16 +48,17 @@ impl Sale {
     pub fn refunded_by_partner(&self, order: OrderId) -> i64 {
         let flows = self.partner_cash_flows(order).into_iter();
         let refunds = paid_out(flows.map(|(_, amount)| amount));
-        let by_others = paid_out(self.other_till_entries(order).map(|it| it.amount));
-        let owed = self.refunding_counter(order).map_or(0, |_| self.debt(Creditor::Buyer { order }));
-        refunds.saturating_sub(by_others).saturating_sub(owed).max(0)
+        let paid_by_counters = paid_out(self.other_till_entries(order).map(|it| it.amount));
+        let owed_by_counter = self.refunding_counter(order).map_or(0, |_| self.debt(Creditor::Buyer { order }));
+        refunds.saturating_sub(paid_by_counters).saturating_sub(owed_by_counter).max(0)
     }
 
     /// Returns the part of a reversal's `by_partner` that another counter pays.
     pub fn refunded_by_counter(&self, order: OrderId, reversal: &Reversal) -> i64 {
         let has_counter = self.refunding_counter(order).is_some();
-        let not_paid_at_once = |it: &Reversal| {
-            // A refund that was left to a counter stays so, whichever till pays it and whatever is refunded later.
+        // The most that the partner can have paid of a reversal: what no counter paid at once or was left to pay.
+        let partner_max = |it: &Reversal| {
+            // `Sale::reverse` leaves such a refund owed. It stays the counter's, whichever till pays it later.
             let was_owed =
                 it.reason != ReversalReason::Requested || it.by_partner <= self.collected_by_other_counters(order);
             if has_counter && was_owed {
@@ -67,8 +69,8 @@ impl Sale {
         };
         // A counter takes over only what is still owed, so the partner's total covers the oldest refunds.
         let earlier = self.reversals(order).iter().take_while(|it| *it != reversal);
-        let left = self.refunded_by_partner(order).saturating_sub(sum(earlier.map(not_paid_at_once)));
-        reversal.by_partner.saturating_sub(not_paid_at_once(reversal).min(left).max(0))
+        let left = self.refunded_by_partner(order).saturating_sub(sum(earlier.map(partner_max)));
+        reversal.by_partner.saturating_sub(partner_max(reversal).min(left).max(0))
     }
 
     pub fn borrowed_transfers(&self) -> impl Iterator<Item = &Share> {

@@ -37,8 +37,9 @@ pub struct SeasonCards {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Issuer {
+    /// This event is the first one.
     is_local: bool,
-    /// The other events then tell each other of their changes.
+    /// The first event was deleted, so the others send their changes to each other.
     is_deleted: bool,
     /// `None` until the first event has a ticket secret.
     key: Option<u128>,
@@ -262,6 +263,7 @@ impl Sale {
         let ticket = self.ticket_of(order, place).ok();
         let Some(ticket) = ticket.filter(|it| self.card_issuer(it) == Some(first)) else { return };
         let (card, number) = (self.season_card(first, id), ticket.number);
+        // A ticket that still has its first code has missed an earlier reissue.
         if is_reissued || (card.reissued_ms > 0 && ticket.generation == 0) {
             self.replace_code(&ticket);
             // Only webhooks carry `Reissued`.

@@ -72,11 +72,13 @@ impl Sale {
             // No seats are waiting for this money any more.
             self.store_unused_charge(order, name, money, ChargeDisposition::Owed);
         } else if excess < 0 && was_in_time {
+            // The hold has expired. The sum is owed back, but a further booking can still complete it.
             self.owe_instalments(order, &first_name, money_of(total));
         } else if excess < 0 {
             self.store_unused_charge(order, &first_name, money_of(total), ChargeDisposition::Unmatched);
             self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
+            // The price is reached. Instalments that were owed back become unmatched again, so that they can pay.
             if let Some(expired) = payment.lapsed.as_ref().filter(|_| late.is_some()) {
                 self.await_shared(payment.hold, &expired.price)?;
                 self.store_unused_charge(order, &first_name, received, ChargeDisposition::Unmatched);

@@ -195,6 +195,7 @@ impl Sale {
         if let Some(priced) = self.price_of_hold(hold) {
             self.check_allowance(hold, &priced.price, &member.cards, member.tickets_max)?;
         }
+        // Find the claims that have neither a hold nor an order, to prune them.
         let mut idle = self.memberships().map(|it| it.holds_of(&member.cards)).unwrap_or_default();
         idle.retain(|id| {
             self.seating.hold(*id).is_none() && self.member_claim(*id).is_some_and(|it| it.order.is_none())

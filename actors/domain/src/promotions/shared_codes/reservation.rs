@@ -27,6 +27,7 @@ const RECHECK_AFTER_MS: u64 = 100;
 /// A reservation ends after this time if its command is not sent again.
 const LIFETIME_MS: u64 = 4_000;
 
+/// The final refusal. With a `wait_ms` above 0, the same rejection is only pending.
 const UNCONFIRMED: Rejection = Rejection::CodeUnconfirmed { wait_ms: 0 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -132,6 +133,7 @@ impl Sale {
                 _ if is_denied || wait_ms == 0 => return Err(UNCONFIRMED),
                 Some(false) if waited_ms < RECHECK_AFTER_MS => return pending,
                 None => return pending,
+                // Ask again: the grant is too small, or the denial does not rule out this need.
                 Some(_) => {}
             }
         }
@@ -155,7 +157,7 @@ impl Sale {
         pending
     }
 
-    /// Records the organiser's answer. A `denial` says what it has left.
+    /// Records the organiser's answer. A `denial` says what it has left, or is empty if it cannot grant at present.
     pub(super) fn answer_reservation(&mut self, id: ShareId, hold: HoldId, request: Serial, denial: Option<Amounts>) {
         let now_ms = self.now_ms;
         let reservation = self.share_mut(id).and_then(|it| it.reservations.get_mut(&hold));

@@ -1,4 +1,5 @@
 //! `WriteBookings`: adds or replaces bookings in an organiser's bank book, and has the events count their shares.
+//! The event's side is here too: it records a credit as a payment, and a debit as a refund or a lost dispute.
 
 use std::sync::Arc;
 
@@ -35,7 +36,7 @@ impl Sale {
         self.check_protocol_capacity()?;
 
         let (now_ms, level) = (self.now_ms, self.level);
-        // A debit may stop naming an order.
+        // An order that a debit no longer names needs an update too.
         let mut debited = book.debited_orders(bookings.iter(), level);
         let book = Arc::make_mut(&mut self.organiser_mut()?.bank);
         book.write(bookings, now_ms);
@@ -44,7 +45,7 @@ impl Sale {
         for booking in bookings {
             self.send_booking(booking);
         }
-        // These follow the shares, so the tickets of an accepted reversal never admit in between.
+        // These can lift a suspension, so they follow the shares that cancel the tickets of a reversed payment.
         for order in debited {
             self.send_open_debits(order);
         }
@@ -66,6 +67,7 @@ impl Sale {
         }
     }
 
+    /// Records a share once for each `name`. Returns `None` if the order cannot take it.
     fn count_share(
         &mut self,
         order: OrderId,

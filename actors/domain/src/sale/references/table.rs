@@ -14,14 +14,14 @@ use onsale_core::violation::InvariantReporter;
 use super::{attempt, fingerprint};
 use crate::command::Request;
 
-/// Ended subjects are not swept while there are only this many unplaced ones.
+/// `sweep` runs only above this many *unplaced* subjects: holds, and orders that are not placed yet.
 const UNPLACED_MIN: usize = 1_024;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct References {
     entries: BTreeMap<Subject, Arc<Entry>>,
     keys: BTreeMap<(PartnerId, u128), Subject>,
-    /// The subjects other than placed orders, by `Entry::sweep_rank`.
+    /// By `Entry::sweep_rank`.
     unplaced: BTreeSet<(u64, Subject)>,
     /// The placed orders, by the fingerprints of their references.
     orders: ChunkedSet<(u32, OrderId)>,
@@ -184,7 +184,7 @@ impl References {
         self.unplaced.last().map_or(0, |(sweep_rank, _)| sweep_rank.saturating_add(1))
     }
 
-    /// `entry` is the subject's, and is detached.
+    /// Adds a call to the subject's detached `entry`, and removes any earlier call with its key.
     fn add_call(&mut self, subject: Subject, entry: &mut Entry, call: Call) {
         if let Some(earlier) = self.keys.insert((subject.partner, call.key), subject) {
             let owner = self.entries.get_mut(&earlier).map_or(&mut *entry, Arc::make_mut);
@@ -257,6 +257,7 @@ impl Call {
         }
     }
 
+    /// Returns the stored answer. If the retry is another attempt, an extra seat run encodes the first; see `attempt`.
     pub fn done(&self, retry: &Request<'_>) -> Done {
         let mut seats = self.seats.clone();
         if attempt::of(&retry.command) != self.attempt {

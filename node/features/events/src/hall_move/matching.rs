@@ -28,11 +28,12 @@ pub(super) struct Matching {
     leaving: Vec<u16>,
     /// Those of `leaving` that are not on sale.
     stopped: Vec<u16>,
+    /// The index of the new hall's first section in the revised plan.
     first_section: usize,
 }
 
 impl Matching {
-    /// Also gives `hall` the event's categories.
+    /// Edits `hall` too: gives it the event's categories, and retires its sections whose names a product has.
     pub fn new(
         current: &SeatMap,
         policy: &Policy,
@@ -183,7 +184,7 @@ fn adopt_categories(
     let (own, requested) = (names(current), resolve(requested, &names(hall))?);
     let (used, mut pairs) = (categories_of(hall.sections.iter()), BTreeMap::new());
     for (at, category) in hall.categories.iter_mut().enumerate() {
-        let position = used.binary_search(&at).ok();
+        let position = used.binary_search(&at).ok(); // `None` for a category without places.
         let by_position = in_use[position.unwrap_or(0).min(in_use.len() - 1)];
         let index = match requested.get(&at) {
             Some(name) => find(&own, name)?,

@@ -56,12 +56,13 @@ impl EventAdmin {
         self.check_orders_unused(event_id, id).await?;
         if record.undone_at_ms.is_none() {
             self.check_vouchers_unspent(event_id, &record).await?;
-            self.check_cards_unused(event_id, &record).await?;
+            self.check_member_cards_unused(event_id, &record).await?;
         }
 
         let command = Service::UndoImport { id, event: event_id, deleted };
         self.node.run_service(event_id, IdempotencyKey::NONE, command).await?;
         loop {
+            // The flag says whether this event has finished the transaction.
             match self.node.query(event_id, move |sale, _| sale.import_undo_status(id)).await? {
                 Some((Status::Committed, true)) => break,
                 Some((Status::Aborted { refusal }, _)) => {
@@ -129,7 +130,7 @@ impl EventAdmin {
     }
 
     /// A membership card is used in other events, which keep its visits and member tickets.
-    async fn check_cards_unused(&self, event_id: SaleId, record: &Arc<Record>) -> Answer<()> {
+    async fn check_member_cards_unused(&self, event_id: SaleId, record: &Arc<Record>) -> Answer<()> {
         let shared = Arc::clone(record);
         let cards = self.node.query(event_id, move |sale, now_ms| {
             let orders = sale.membership_plan().map_or(&[][..], |_| &shared.orders);

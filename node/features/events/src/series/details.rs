@@ -180,7 +180,7 @@ impl EventAdmin {
         request: &DescribeSeries,
     ) -> Answer<(Option<PutListing>, Option<ChangeEvent>)> {
         let (entry, own) = (self.node.event_entry(event_id)?, self.values_of(event_id)?);
-        let listed_since = self.node.map().series.get(&event_id.0).map_or(0, |it| it.details_version);
+        let since_in_map = self.node.map().series.get(&event_id.0).map_or(0, |it| it.details_version);
         let resets = request.reset.iter().filter(|it| it.event_id == event_id);
         let mut reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
         let (is_move, venue) = (details.moved_version > since, get(&own, "venue"));
@@ -194,7 +194,7 @@ impl EventAdmin {
         let shares_venue = venue == get(&details.values, "venue") || details.has_replaced("venue", venue, since);
         let follows_place = reset.contains("venue") || shares_venue && !(is_move && has_taken_place);
         let new = inherit(&own, &details.values, |name, value| {
-            let since = if matches!(name, "venue" | "address") { since } else { listed_since };
+            let since = if matches!(name, "venue" | "address") { since } else { since_in_map };
             reset.contains(name)
                 || details.has_replaced(name, value, since) && (follows_place || !PLACE.contains(&name))
         });

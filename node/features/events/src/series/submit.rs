@@ -1,4 +1,5 @@
-//! Sends the commands of a series to its organiser, and collects what the performances report.
+//! Sends the commands of a series to its organiser, and collects what the performances report. Also starts the
+//! `Worker`, and registers the series that an organiser does not know yet.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,7 +45,8 @@ impl EventAdmin {
     ) -> Answer<(u64, Vec<PerformanceResult>)> {
         let deadline = Instant::now() + WAIT_MAX;
         let (series, events) = self.select_for_task(caller, event_id, &task)?;
-        // After the password is confirmed, a retry must not get the stored refusal.
+        // A request that still needs the caller's password gets its own key. Otherwise its retry with the password
+        // would get the stored refusal.
         let key = if task.may_change_destinations() && self.node.require_confirmation().is_err() {
             onsale_admin::commands::step(key, 0x50)
         } else {
@@ -78,7 +80,7 @@ impl EventAdmin {
             reports.extend(change.selected.iter().map(|date| (*date, None)));
             let submit = Box::pin(self.submit_series_change(organiser, key, change));
             if may_be_refused {
-                // Every performance may still refuse this. Those that accept it record the author themselves.
+                // Submit without an author, because every performance may refuse. Those that accept record the author.
                 author::scope(None, submit).await?;
             } else {
                 submit.await?;
@@ -99,6 +101,7 @@ impl EventAdmin {
             }
         }
         let rows = events.into_iter().map(|event| {
+            // `Some(None)` means no report yet, and `None` that the performance is still being created.
             let result = match reports.get(&event.event_id) {
                 Some(Some(report)) => read_report(report),
                 Some(None) if last_report_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),

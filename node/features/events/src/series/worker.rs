@@ -132,7 +132,7 @@ impl SeriesEditor for Worker {
         let mut result = PerformanceResult::default();
         match author::scope(author, Requester::scope(requester, work)).await {
             Ok(done) => (result.outcome, result.notes) = done,
-            // A lasting error is reported. Any other returns `None`, unless later edits are waiting.
+            // Report a lasting error. After any other, `None` asks for a retry, unless that would block later edits.
             Err(Refusal::Problem(problem)) if problem.status < 502 && !problem.is_transient() => {
                 (result.outcome, result.error) = (Failed, Some(problem));
             }
@@ -150,7 +150,8 @@ impl SeriesEditor for Worker {
 }
 
 impl EventAdmin {
-    /// Returns whether a failing edit has to be given up. One that brings new details never is.
+    /// Returns whether to give up a failing edit, because it has kept later ones waiting for too long while the root
+    /// group is unavailable. An update that also brings new details is never given up.
     async fn blocks_later_edits(&self, event_id: SaleId, update: &SeriesUpdate) -> bool {
         let Some(edit) = &update.edit else { return false };
         let version = edit.version;
@@ -205,6 +206,7 @@ impl EventAdmin {
                 return Box::pin(self.apply_change(&caller, event_id, key, &written_for, &change)).await;
             }
             Some((Request { task: SeriesTask::Edit(edits), seat_labels, .. }, sent)) => {
+                // An edit's version follows log time, so it also says when the edit was sent.
                 let age_ms = self.node.confirmed_ms().saturating_sub(sent.version);
                 let at_ms = sent.version + age_ms / SAME_KEY_MS * SAME_KEY_MS;
                 for (number, edit) in edits.of(event_id).into_iter().enumerate() {

@@ -111,8 +111,9 @@ impl Sender {
     async fn run(mut self, id: u128, mut step: u32) {
         let mut next = self.next_page;
         while let Some(mut window) = self.open(id, step).await {
+            // A node that shuts down waits until this is dropped, so that the window gets recorded.
             let stopping = self.admin.node.dispatcher().watch_stopping();
-            // The late record of a former leader may have taken the place of the last one.
+            // Stop if the stored position is not this task's, because a former leader's record won the last step.
             if window.mailing.next != next || *stopping.borrow() {
                 return;
             }
@@ -164,7 +165,7 @@ impl Sender {
         // The address may have been removed since the campaign was scheduled.
         draft::check_sender(&self.admin.node, &self.organiser, &content)?;
         let recipients = Recipients::new(&self.admin, &self.organiser, &content);
-        // From the record of this check on, the organiser notes the keys that a listing may lack.
+        // Record the events' states before the first email. The organiser then notes the recipients who join late.
         if window.mailing.next == Some(0) {
             let (id, events) = (content.id, recipients.event_states().await?);
             if events != *window.mailing.events {
@@ -173,7 +174,8 @@ impl Sender {
                 return Ok(());
             }
         }
-        // One key stays queued, so that `boundary` has it. Listing is slow, so the next window rereads the state.
+        // Refill the queue before a window can empty it, because `boundary` needs the following key. Listing is slow,
+        // so leave the sending to the next window, which reads the state again.
         if let Some(from) = self.next_page.filter(|_| self.queued.len() <= WINDOW) {
             let (keys, next) = recipients.page(from).await?;
             self.queued.extend(keys);
@@ -214,6 +216,7 @@ impl Sender {
             if is_campaign {
                 people = recipients.read(vec![key]).await?;
             }
+            // `Some(None)` is a contact that cannot be decrypted, and `None` a person who has left the audience.
             let found = people.remove(&key);
             if matches!(found, Some(None)) {
                 let why = "a buyer's contact cannot be decrypted. Check this node's master key".into();

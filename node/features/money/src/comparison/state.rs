@@ -87,7 +87,8 @@ impl MoneyAdmin {
     }
 }
 
-/// Returns an account's record, which starts now if it is new, and goes back after a rewind or a wrong clock.
+/// Returns an account's record, or a new one that starts now. After a wrong clock, or a *rewind* (a restore or takeover
+/// that has lost log entries), it moves `compared_until_ms` back and makes the comparison due.
 pub(super) fn current(map: &Map, account: &str, now_ms: u64) -> ProviderComparison {
     let mut comparison = map.comparisons.get(account).map_or_else(
         || ProviderComparison {
@@ -115,7 +116,7 @@ pub(super) fn current(map: &Map, account: &str, now_ms: u64) -> ProviderComparis
         lost_from_ms = lost_from_ms.min(comparison.lost_from_ms);
     }
     (comparison.lost_from_ms, comparison.rewound_at_ms) = (lost_from_ms, recovery.started_at_ms);
-    // An account that was added long after the rewind has lost nothing.
+    // A record that was never stored (revision 0) long after the rewind is a new account's, which has lost nothing.
     if comparison.revision > 0 || now_ms < recovery.started_at_ms + UNKNOWN_LOSS_MS {
         (comparison.compared_until_ms, comparison.next_at_ms) =
             (comparison.compared_until_ms.min(lost_from_ms), now_ms);

@@ -40,12 +40,14 @@ pub(super) fn client_address(url: &str, source: IpAddr, echo: &Echo) -> Verdict 
     let client = echo.client.ok_or(lost.clone())?.to_canonical();
     let mut hops = echo.forwarded.split(',').filter_map(|it| it.trim().parse::<IpAddr>().ok());
     let is_peer = echo.peer.is_some_and(|it| it.to_canonical() == client);
+    // Onsale has ignored `X-Forwarded-For` if it took the proxy's address, or passed over the real one.
     let is_ignored = hops.any(|hop| hop != client && (is_peer || hop == source));
     require(!is_ignored, failed("untrusted_proxy").at(url).value(client).private())?;
     let by_cdn = echo.cdn_client.as_ref().and_then(|it| it.parse::<IpAddr>().ok());
     require(by_cdn.is_none_or(|it| it == client), lost.clone())?;
+    // A loopback address that is not the sender's belongs to a proxy.
     require(client == source || !client.is_loopback(), lost)?;
-    // A proxy on this machine has these addresses too.
+    // These addresses prove nothing, because a proxy on this machine has them too.
     let is_ambiguous = ["127.0.0.1", "::1"].contains(&client.to_string().as_str());
     let is_proven = !is_ambiguous && (client == source || by_cdn.is_some());
     require(is_proven, unproven("address_unknown").at(url).value(client).private())

@@ -1,4 +1,5 @@
 //! Rehearses each scheduled on-sale once, in the hour before it. The event's leader does so, and the map records it.
+//! If that fails, `pause_unpayable` tests the payment accounts again just before the opening.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -33,11 +34,11 @@ impl PlatformAdmin {
     pub fn watch_on_sales(self: &Arc<Self>, configuration: String, has_shop: bool, language: String) {
         self.sale_rehearsals.configuration.get_or_init(|| configuration);
         if has_shop {
-            tokio::spawn(Arc::clone(self).rehearse_on_sales(language).boxed());
+            tokio::spawn(Arc::clone(self).run_rehearsals(language).boxed());
         }
     }
 
-    async fn rehearse_on_sales(self: Arc<Self>, language: String) {
+    async fn run_rehearsals(self: Arc<Self>, language: String) {
         // Prevents repeats when the map drops a result, or cannot store it.
         let mut done = BTreeSet::<(SaleId, i64)>::new();
         let mut rechecked = BTreeSet::<(SaleId, i64)>::new();
@@ -64,8 +65,8 @@ impl PlatformAdmin {
         }
     }
 
-    /// Returns events with their opening times. It reads the sales, because the map does not know when a waiting room
-    /// opens. Archived sales are not loaded.
+    /// Returns the events that this node leads and that open within a day of now, with their openings. It reads the
+    /// sales, because the map does not know when a waiting room opens. A closed or archived sale reads as 0.
     async fn read_on_sales(&self) -> BTreeSet<(SaleId, i64)> {
         let (map, now_ms, mut found) = (self.node.map(), self.node.now_ms() as i64, BTreeSet::new());
         for entry in map.sales.values() {

@@ -56,7 +56,7 @@ impl RefundEnd {
 }
 
 impl PolicyDefaults {
-    /// Returns the terms of a policy without `[returns]`.
+    /// Returns the terms of a policy without `[returns]`. `None` means a full refund until the end.
     pub(super) fn returns(&self) -> Option<ReturnPolicy> {
         (self.refunds_until != RefundEnd::End).then(|| self.full_refund())
     }

@@ -142,6 +142,7 @@ impl Parser<'_> {
 
 /// Returns whether the entries that an earlier rule allows can leave a ticket none for a later rule.
 pub(super) fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
+    // A weekday mask or limit of 0 is not set, so the ranges start at 1. The smaller mask counts as earlier.
     let is_on_other_days = (1..later.weekdays).contains(&earlier.weekdays) && earlier.weekdays & later.weekdays == 0;
     (precedes(earlier, later) || is_on_other_days)
         && share_tickets(earlier, later)

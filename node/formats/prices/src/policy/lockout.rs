@@ -86,7 +86,8 @@ impl EntryChange<'_> {
         let old_and_new = |is_at_door: &dyn Fn(&EntryRule) -> bool| {
             [self.old, self.new].map(|it| periods(it, kind, section, is_at_door))
         };
-        // A door may be closed or renamed, as long as another one is open.
+        // Compare all doors together, then the rules without doors, then each named door. Only the first counts
+        // having no period as a loss, because a door may be closed or renamed while another one is open.
         let loses_at = |[old, new]: [Vec<Period>; 2]| !new.is_empty() && self.takes_entry_away(&old, &new);
         let rules = self.old.entry.rules.iter().chain(&self.new.entry.rules);
         let doors = BTreeSet::from_iter(rules.flat_map(|rule| &rule.doors));
@@ -122,11 +123,12 @@ impl EntryChange<'_> {
 
     /// Returns whether the new times look as if they were written for another date.
     fn is_stale(&self, old: &[Period], new: &[Period], lost: &[Period]) -> bool {
-        // A move replaces all times of a rule, and gains time at one end. An edit keeps one time, or only narrows.
+        // Times for another date differ at both ends, and add time. A deliberate edit keeps one end, or only narrows.
         let replaced = Vec::from_iter(lost.iter().filter(|it| it.is_unlike(new)));
         let is_shifted = !replaced.is_empty() && new.iter().any(|it| it.is_unlike(old) && it.has_time_outside(old, 0));
         let admits_at_start = |it: &Period| it.from_ms <= self.starts_ms && self.lasts_until_start(it);
         let loses_start = replaced.iter().copied().any(admits_at_start) && !new.iter().any(admits_at_start);
+        // Times that return from a policy for another start (0 is none) also reveal an old file.
         let earlier = self.history.iter().filter(|it| ![0, self.starts_ms].contains(&it.starts_at_ms));
         let mut earlier_times = earlier.flat_map(|it| &it.entry.rules).flat_map(|rule| Period::of(rule).bounds());
         let has = |periods: &[Period], at_ms: u64| periods.iter().flat_map(|it| it.bounds()).any(|it| it == at_ms);

@@ -63,7 +63,8 @@ impl Style {
 }
 
 pub struct Page<'a> {
-    /// Its operations after the first `flushed` bytes follow those in `written`.
+    /// The library's operations. `flush` copies those after the first `flushed` bytes to `written`, the page's
+    /// output. Call it before writing to `written` directly, to keep the order.
     pub content: Content,
     flushed: usize,
     written: Vec<u8>,
@@ -286,7 +287,7 @@ impl<'a> Page<'a> {
         }
         self.content.end_text();
         self.flush();
-        // The code of an ellipsis differs between documents.
+        // A shortened text is not cached, because the glyph code of its ellipsis differs between documents.
         if let Some(slot) = slot.filter(|_| !is_shortened) {
             let operations = self.written[start..].to_vec();
             slot.get_or_init(|| Layout { place, operations, bottom: top });

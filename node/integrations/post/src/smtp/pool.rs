@@ -28,9 +28,11 @@ struct State<C> {
     limit: usize,
     /// How often the limit has been lowered.
     reductions: u64,
-    /// Whether the limit's last change was upwards, and the messages accepted since.
+    /// Whether the limit was just raised, and is still on trial.
     has_grown: bool,
+    /// The messages accepted since the limit was last reviewed.
     accepted: usize,
+    /// The rounds to wait before the next trial.
     rounds: usize,
 }
 

@@ -174,6 +174,7 @@ impl Bank {
             && words::status(&words::fold_value(date)) != Some("not_booked")
             && (!date.is_empty() || self.reader.get(row, &[ValueDate]).is_empty());
         let balance = self.reader.get(row, &[Balance]);
+        // A card payment can be in the balance before it has a booking date, so such a row is skipped only later.
         if !is_booked && (balance.is_empty() || !date.is_empty()) {
             return Ok(Some(Skip::NotBooked));
         }
@@ -183,7 +184,6 @@ impl Bank {
         let amount = amount?;
         let account = words::iban(self.reader.get(row, &[Account])).unwrap_or_else(|| self.account.clone());
         let stated = self.reader.number(balance, &currency).ok().map(|amount| Stated { amount, line });
-        // A card payment can be in the balance before it has a booking date.
         self.balances.add(&account, &currency, amount, stated);
         if !is_booked {
             return Ok(Some(Skip::NotBooked));

@@ -58,6 +58,7 @@ impl NewPlaces {
         let mut inventory = cx.cached(request, TtlSecs(1)).await?;
         let section_of = |place: u32| {
             let name = &change.order.ticket(place)?.seat.as_ref()?.section;
+            // An offer that omits some time slots gives the index of each name in `named_sections`.
             let names = &sale.offer.section_names;
             let at = names.iter().rposition(|it| it == name)?;
             Some(sale.offer.named_sections.get(at).copied().unwrap_or(at as u32))
@@ -175,6 +176,7 @@ impl NewPlaces {
         sections
     }
 
+    /// Renders a form that chooses the day or the stops, and another that chooses one of their sections.
     fn section_form(&self, change: &OrderChange<'_>, url: &str) -> Markup {
         let (cx, event) = (change.cx, &self.sale.event);
         let zone = &event.time_zone;

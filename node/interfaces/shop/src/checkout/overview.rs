@@ -77,11 +77,13 @@ pub fn is_ordered(hold: &api::GetHoldResponse) -> bool {
 }
 
 async fn read_part(cx: &Context, mut part: Basket) -> Result<Part, Error> {
+    // Zeros mean that the cookie had only the hold's ID.
     if part.browser == [0; 16] {
         part = state::rebuild(cx, part.id, cx.buyer()).await?;
     }
     let held = HeldBasket::read_part(cx, &part).await?;
     part.update_from(&held.hold);
+    // The basket's cookie omits the names, so take them from the waiting room's.
     if part.registered.as_ref().is_some_and(Vec::is_empty) {
         part.registered = Some(state::registered(cx, &part.id, &held.hold));
     }

@@ -84,6 +84,7 @@ impl HeldBasket {
                 (_, held.gift_card) = apply_voucher(cx, part, &code).await?;
             }
             if let Some((_, card)) = &held.gift_card {
+                // A part can use its own reservation, and what earlier parts have left of the unreserved balance.
                 let left = unreserved.entry(card.number).or_insert(card.balance - card.reserved);
                 let available = (*left + card.reserved_for_hold).max(0);
                 held.credit = if available < held.price.total {
@@ -112,6 +113,7 @@ impl HeldBasket {
             totals.push(part.total);
             add_price(&mut price, &part);
         }
+        // Once a payment has started, the voucher's credit is the part of the price that is not due.
         let parts = hold.basket.as_ref().map_or(&[][..], |it| &it.parts);
         let due_in_basket = parts.iter().find(|it| it.event_id == id.event_id).map(|it| it.total);
         let (credit, gift_card) = match due_in_basket.or(hold.open_payment.as_ref().map(|it| it.amount)) {
@@ -364,6 +366,7 @@ pub async fn read(cx: &Context, basket: &Basket) -> Result<State, Error> {
 /// Returns the state of a basket that has all of its holds. A payment decides which holds belong together.
 async fn live_state(cx: &Context, basket: &Basket, held: HeldBasket) -> Result<State, Error> {
     let own = Vec::from_iter(basket.parts().map(|part| part.id.clone()));
+    // The holds that a started payment covers, and whether it is settling.
     let started = own.iter().zip(held.parts()).find_map(|(id, part)| match &part.hold.basket {
         Some(started) => Some((BasketId::all_of(started), started.is_settling)),
         None => part.hold.open_payment.is_some().then(|| (vec![id.clone()], false)),
@@ -402,6 +405,7 @@ async fn partly_ended_state(cx: &Context, basket: &Basket) -> Result<Option<Stat
     } else if first.basket.is_some() {
         return Ok(Some(State::Settling));
     } else if unpaid.len() <= basket.others.len() {
+        // Some of the other parts have been bought, so the basket shrinks to the rest.
         return regroup(cx, basket, unpaid).await.map(Some);
     }
     Ok(None)

@@ -35,7 +35,8 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
     let is_gift_for_visitor = |ticket: &api::TicketActions| {
         let recipient = ticket.gift.as_ref().and_then(|gift| gift.recipient.as_ref());
         let url = recipient.map_or(&ticket.recipient_url, |contact| &contact.order_url);
-        // A ticket that staff transferred has no stored link, so its recipient signs in.
+        // A ticket that staff transferred has no stored link, so its recipient signs in. Otherwise the visitor must
+        // present the stored link, its replacement, or the invitation from which it was made.
         url.is_empty() && ticket.place == link.place && recipient.is_some_and(|to| sign_in::has_verified(cx, &to.mail))
             || last_segment(url) == cx.param("token")
             || renewed_link.is_some_and(|link| link.replaces(url) || link.was_accepted_as(cx, url))
@@ -64,6 +65,7 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
                     found.ticket.season_code.clear();
                     return Ok(Some(found));
                 }
+                // A ticket without a rotating code, such as one that is offered for resale, is not shown.
                 let is_valid = found.ticket.rotating.is_some()
                     && (gift_place.is_some() && found.ticket.is_given || found.ticket.generation == link.generation);
                 return Ok(is_valid.then_some(found));

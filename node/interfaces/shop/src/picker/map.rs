@@ -4,8 +4,8 @@ use serde_json::{Map, Value, json};
 
 use super::choice::View;
 use super::{Form, Seats, standing_areas};
-use crate::prelude::*;
 use crate::assets;
+use crate::prelude::*;
 
 /// The keys below `seats` that the scripts use.
 const TEXTS: [&str; 12] = [

@@ -70,6 +70,7 @@ impl Payees {
         }
     }
 
+    /// Returns what `self` has and `other` lacks.
     fn without(&self, other: &Payees) -> Payees {
         Payees {
             account: self.account.clone().filter(|_| self.account != other.account),
@@ -233,7 +234,8 @@ impl LocalNode {
             .secret("referral_code", removed.codes != added.codes)
             .value("notifications", notifications(&old), notifications(new));
 
-        // Decide whether the change is routine. Naming any destination turns the default email off too.
+        // A change *diverts* if it adds a share or a referral code, or turns email off. A list of notification
+        // destinations can turn it off too, because the list replaces the default email.
         let [had_email, has_email] =
             [&*old, new].map(|it| !it.is_silent && self.dispatcher().sends_email(&change.organiser, &it.destinations));
         let diverts =
@@ -245,6 +247,8 @@ impl LocalNode {
             && widened.is_empty()
             && old.destinations.iter().all(|it| new.destinations.contains(it));
         change.is_notable = diverts && Requester::current().is_some_and(|it| it.is_temporary);
+        // A routine change removes nothing, and adds only payees that the organiser's other events already have. It may
+        // divert only before the sale opens.
         change.is_routine = only_adds
             && (phase == Phase::Announced || !diverts)
             && self.is_already_paid(&change.organiser, added, Some(event_id)).await?;
@@ -276,6 +280,8 @@ impl LocalNode {
     }
 
     /// Returns whether the organiser's other events already pay all these payees.
+    ///
+    /// A temporary caller is refused otherwise, so all events are searched. Any other caller gets a quick search.
     async fn is_already_paid(&self, organiser: &str, payees: Payees, except: Option<SaleId>) -> Answer<bool> {
         if payees == Payees::default() {
             return Ok(true);

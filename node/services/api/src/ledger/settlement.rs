@@ -2,6 +2,8 @@
 //!
 //! An organiser's own agents settle with it, and everybody else with the platform. An organiser is paid its share and
 //! the tax that it has invoiced, less what it and its agents already hold.
+//!
+//! Partner 0 is the organiser's own counter. Ledger amounts are positive for a debit, and negative for a credit.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -57,7 +59,9 @@ struct OrganiserSums {
     balance: i64,
     tax: i64,
     paid: i64,
+    /// What its counter and its agents hold.
     cash: i64,
+    /// What its own accounts hold.
     held: i64,
 }
 
@@ -101,7 +105,7 @@ impl Parties {
                     Cause::Transfer => &mut sums.transferred,
                     _ => &mut sums.sold,
                 };
-                // A credit is negative in the ledger, so subtracting gives what is owed.
+                // What an account is owed is its credit balance.
                 *sum = sum.wrapping_sub(leg.amount);
             }
         }
@@ -165,6 +169,7 @@ impl Parties {
 
     /// Returns the organiser that owns each custodian (a place that holds money), or `None` for the platform.
     fn custodian_holders(&self, ledger: &Ledger, end_ms: u64) -> Vec<Option<&str>> {
+        // The recorded holders do not apply to a period that ends by `closed_ms`.
         let is_recorded = end_ms > self.holders.closed_ms;
         let holders = ledger.custodians().iter().map(|&custodian| {
             let mut organisers = self.organisers.iter().map(|(_, name)| name.as_str());

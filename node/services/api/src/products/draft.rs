@@ -21,7 +21,8 @@ const MARGIN: f64 = 30.0;
 
 pub(super) struct Draft {
     pub map: SeatMap,
-    /// The files as the canonical JSON of `terms`. Only what changes is written back into their text.
+    /// The price list and the policy, with the keys of the TOML files that `onsale_prices` parses. `Notation::read`
+    /// makes this JSON, and `texts` writes only what has changed back into the files.
     pub prices: Value,
     pub policy: Value,
     pub zone: Zone,

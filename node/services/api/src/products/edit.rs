@@ -319,6 +319,7 @@ impl<'a> Step<'a> {
                 return invalid(message!("products.twice", name));
             }
         }
+        // A timed product keeps its kind. Any other has no hours, and can change only between these three kinds.
         let is_convertible = |kind| matches!(kind, Kind::Admission | Kind::Pass | Kind::AddOn);
         let is_valid_kind = if self.is_timed() {
             edit.kind.is_none() || is_new && self.kind == Kind::TimedEntry
@@ -359,6 +360,7 @@ impl<'a> Step<'a> {
         draft.rename_in_terms(&renames);
         let has_new_prices = !self.edit.prices.is_empty();
         let Some(category) = old.category else {
+            // Seats in several categories cannot be priced together. With no prices to set, 0 is a placeholder.
             return if has_new_prices { invalid(message!("products.fixed", self.name)) } else { Ok(0) };
         };
         if draft.sections_in(category).all(|at| section_indices.binary_search(&at).is_ok()) {

@@ -37,6 +37,7 @@ struct Run<'a, 'b> {
 /// Resolves what happened since `since_ms`, and returns notes for the operator.
 pub fn run(actors: &mut Events<'_>, since_ms: u64, now_ms: u64) -> Result<Vec<String>> {
     let (empty, mut epoch) = (Extensions::default(), now_ms);
+    // With the time `u64::MAX`, `import_command_due` also aborts an import that has not timed out yet.
     let involved = actors.find(|it| {
         *it.extensions() != empty || it.can_advance_seasons() || it.import_command_due(u64::MAX).is_some()
     })?;
@@ -176,6 +177,7 @@ fn apply_with_imports(sale: &mut Sale, actor: SaleId, command: Service) -> Resul
     while let Some(command) = next {
         let outcome = apply(sale, OPERATOR, command.into());
         ensure!(matches!(outcome, Outcome::Done(_)), "cannot resolve the work of actor {actor}: {outcome:?}");
+        // At the time 0, no import has timed out, so this only continues a decided one.
         next = sale.import_command_due(0);
     }
     Ok(())

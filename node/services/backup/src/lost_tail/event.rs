@@ -61,6 +61,8 @@ impl LostChanges {
         !self.id.is_organiser()
     }
 
+    /// Merges the lost changes into `current`. If they conflict and the backup has the event's whole tail, the
+    /// backup's last state replaces `current` instead.
     pub fn repair(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
         let merged = self.merge_into(current, now_ms)?;
         let is_whole = self.has_stayed && self.base.is_some() && !self.is_incomplete;
@@ -69,7 +71,7 @@ impl LostChanges {
         };
         // A merge would accept this if the other order was cancelled, although the number is part of the ticket codes.
         let has_other_numbers = current.orders.iter().zip(&last.orders).any(|(own, backup)| own.id != backup.id);
-        // The cluster may have lost the end of an upgrade.
+        // A state at a higher log level cannot replace `current`. The cluster may have lost the end of an upgrade.
         if !(merged.has_conflicts || has_other_numbers) || last.level > current.level {
             return Ok(merged);
         }

@@ -94,6 +94,7 @@ impl Store {
         object.filter(|it| Format::of(it) == Format::Plain).map_or(Ok(()), |plain| self.put(name, plain))
     }
 
+    /// Encrypts with the store's own key or a master key, or not at all. The claim's format takes precedence.
     pub(super) fn encrypt(&self, name: &str, bytes: Bytes) -> Result<Bytes> {
         let Some(master) = &self.master else {
             return self.cipher.as_ref().map_or(Ok(bytes.clone()), |it| it.encrypt(Format::OwnKey, name, &bytes));
@@ -102,6 +103,7 @@ impl Store {
         if let (Some(cipher), None | Some(Format::OwnKey)) = (&self.cipher, claim) {
             return cipher.encrypt(Format::OwnKey, name, &bytes);
         }
+        // `claim` is `None` in a new store. A plain claim stays plain, because it records how the backup began.
         let is_plain = match (claim, master.source.plaintext()) {
             (Some(Format::OwnKey), _) => bail!(self.lacks_own_key()),
             (Some(Format::MasterKey(_)), _) | (None, None) => false,

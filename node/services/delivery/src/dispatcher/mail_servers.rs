@@ -120,7 +120,8 @@ impl Dispatcher {
         }
     }
 
-    /// Describes the organiser's current server for `former_adapter`, if there is one.
+    /// Describes the organiser's current server for `former_adapter`, if there is one. An empty `host` stands for the
+    /// server in the node's configuration.
     pub fn staff_server(&self, organiser: &str) -> Option<PutMailServer> {
         let configured = PutMailServer { organiser: organiser.to_owned(), ..Default::default() };
         let is_configured = self.configured_email(organiser, NO_SERVER) != NO_SERVER;

@@ -1,4 +1,5 @@
 //! Sends shops' sign-in emails. They belong to no event and soon expire, so they wait in memory and not in an outbox.
+//! This file also implements the rest of `Notifications`, through which the engine reaches the dispatcher.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};

@@ -43,6 +43,7 @@ pub(super) async fn read(
     let (cluster, sales) = router.cluster().zip(router.local_sales()).ok_or(NoLeader)?;
     let history = history(cluster).ok_or(NoLeader)?;
     let read_up_to = |read_index| GroupPosition { group_id, history, read_index, ..Default::default() };
+    // Without a position, start at the present. One from another history, or beyond `index`, starts the feed again.
     let mut position = match query.position {
         None => read_up_to(index),
         Some(it) if it.history == history && it.read_index.max(it.pass_index) <= index => it,
@@ -59,6 +60,7 @@ pub(super) async fn read(
         let resume_id = position.event_id;
         for sale in changed {
             let event_id = sale.id().0;
+            // `None` means that the event is not in this node's map.
             let is_visible = match &query.organiser {
                 Some(name) => cluster.map().sales.get(&event_id).map(|it| it.organiser == *name),
                 None => Some(true),

@@ -202,8 +202,9 @@ fn archived_lines(summary: &PartnerSummary, partner: PartnerId, period_ms: Range
     (summary.period_ms.end <= period_ms.start).then(|| lines.collect())
 }
 
-/// Adds up all partners' amounts in an event. An archived one is loaded once, outside its actor.
+/// Adds up all partners' amounts in an event.
 pub async fn partner_sums(sale: &SaleHandle, period_ms: Range<u64>) -> Result<PartnerSums, ReadFailure> {
+    // Only an archived event has this summary. It is read in one step, because each step would load it again.
     let step = sale.archived_partners().await.map_or(STEP, |_| u32::MAX);
     let (mut is_complete, mut sums) = (false, PartnerSums::new(period_ms));
     while !is_complete {

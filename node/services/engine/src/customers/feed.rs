@@ -70,6 +70,7 @@ fn version(replica: &SaleHandle) -> Option<Version> {
 }
 
 impl Customers {
+    /// Feeds the events that have changed since the last round, or all of an organiser's if its list has changed.
     pub(super) async fn run_feed(self: Arc<Self>) {
         let (mut versions, mut missing) = (BTreeMap::new(), BTreeSet::new());
         let mut last_events = BTreeMap::new();
@@ -179,8 +180,10 @@ impl Customers {
         }
         let counters = read_counters(replica).await?;
         let VaultCounters { envelopes, erased, .. } = counters;
+        // Nothing needs comparing if the vault is unchanged, or if an archived or empty one matches the mirror.
         let is_current = last.is_some_and(|it| it.is_complete && it.counters == counters)
             || counters.archived.or((envelopes == 0).then(Mirror::default)) == Some(mirror);
+        // 0 compares the whole vault. A quick feed skips the old envelopes, unless there was an erasure since.
         let first_envelope = last
             .filter(|_| is_quick && envelopes > LARGE_VAULT && erased == mirror.erased)
             .map_or(0, |it| it.counters.envelopes);
@@ -252,6 +255,7 @@ async fn scan(
     while from < u32::MAX {
         let (known, to) = (Arc::clone(known), from.saturating_add(step));
         let read = replica.peek(move |sale: &Sale| {
+            // The last read extends to `u32::MAX`, which ends the loop.
             let to = if to < sale.contact_blocks() { to } else { u32::MAX };
             (sale.changed_blocks(from..to, &known), to)
         });

@@ -1,5 +1,6 @@
 //! Finds membership cards by customer or by code, and the benefit that they give in an event. A membership *plan* is a
 //! sale whose tickets are cards. They are read at its leader, so a refund or a cancellation takes effect at once.
+//! `ask_event` and `read_latest` are general, and also serve other reads at an event's leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -25,6 +25,7 @@ pub struct Checkout {
     pub holders: Vec<(u16, Person)>,
     /// The answers that have yet to be checked against the event's questions.
     pub answers: Vec<NewAnswer>,
+    /// The number of the group purchase that the order joins, or 0 for none.
     pub group: u64,
 }
 

@@ -109,7 +109,7 @@ impl Composer {
             records.push(Record { customer, ..record.clone() });
         }
         for draft in &order.drafts {
-            // Without the seller's particulars it would be a receipt, for money that has not arrived.
+            // Skip an invoice before payment if the seller's details are incomplete, because it would be a receipt.
             if self.seller.is_complete() || !matches!(draft.source, Source::Advance { .. }) {
                 records.push(self.compose(order, draft, &records)?);
             }
@@ -138,6 +138,7 @@ impl Composer {
         }
         let event_id = self.performance.event_id;
         let id = document_id(event_id, order.id, earlier.len(), draft, self.history);
+        // An empty number is filled in by the organiser.
         let number = if draft.is_legacy {
             id.clone()
         } else if self.is_test {

@@ -62,8 +62,8 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
     read.await.ok()
 }
 
-/// Returns the records with the request's search tag, from number `from` on. Without a tag, returns the
-/// contact of its order, or else only record `from`.
+/// Returns the contact of the request's order, or else the records with its tag from number `from` on, or else only
+/// record `from`. `with_owned` adds the records that belong to each contact (see `Sale::owner_of`).
 fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Result<FindEnvelopesResponse, Rejection> {
     let (vault, retention) = (sale.vault(), sale.retention(starts_at_ms));
     vault.check_master(request.master)?;

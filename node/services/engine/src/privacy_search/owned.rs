@@ -94,8 +94,9 @@ impl Search {
     pub async fn find_owned(&self, mail: &str, requester: Requester) -> Result<Findings, SearchFailure> {
         let mut findings = self.of_address(mail).await?;
         self.add_merged(mail, requester, &mut findings).await?;
-        // The shop derives its subjects from the address that was first typed, so they prove nothing about an order. They
-        // still lead to the names with which a signed-in visitor joined a waiting room.
+        // Follow the subjects (customer IDs) of the direct matches. Only staff may follow one to all its entries, and
+        // not if it is the shop's: that derives from the address first typed, which may be a stranger's. Any other
+        // leads only to the names with which a visitor joined a waiting room.
         let is_match = |it: &Entry| findings.matched.contains(&(it.event_id, it.number));
         let is_trusted = |it: &Entry| {
             requester == Requester::Staff
@@ -125,8 +126,8 @@ impl Findings {
     }
 }
 
-/// Returns whether an envelope that a leader has found is the wanted person's. One with a partner's own customer ID that
-/// differs from the buyer's is another person, and is found only by its own details.
+/// Returns whether a found envelope is the wanted person's. It normally counts as its owner's, so it is wanted only
+/// through that owner. If it has another customer ID from a partner, it is wanted only as a direct match instead.
 pub(super) fn is_wanted(found: &FoundEnvelope, person: &Person) -> bool {
     let is_separate = found.has_other_subject && !may_be_from_shop(&person.subject);
     if found.is_through_owner { !is_separate } else { is_separate || !found.has_other_owner }

@@ -48,7 +48,7 @@ impl Providers {
     ) -> Result<Vec<Gap>, WebhookError> {
         let (mut reported, recorded) = (reported.clone(), record.map(|it| &it.charge));
         if reported.amount == 0 {
-            // The period has only its refunds, and a charge of unknown amount cannot be recorded.
+            // 0 means that the compared period has only the charge's refunds. Only the sale can supply its amount.
             let Some(recorded) = recorded else {
                 let money = Money::new(&reported.currency, 0);
                 return Ok(vec![Gap { kind: Kind::Charge, money, commands: Vec::new() }]);
@@ -61,7 +61,7 @@ impl Providers {
             charges: vec![charge],
             ..PaymentStatus::default()
         };
-        // Refunds are compared below by their amounts, which these commands would not carry.
+        // Convert the charge to a webhook's commands. Leave out Onsale's own refunds, whose commands carry no amount.
         let refunds = std::mem::take(&mut reported.refunds);
         let platform_fee = reported.platform_fee;
         let (_, commands) = self.commands(provider, &status_with(reported))?;
@@ -84,6 +84,7 @@ impl Providers {
             let repair = refund_repair(*order, name, refund, recorded);
             gaps.extend(repair.map(|(kind, command)| gap(kind, refund.amount, command)));
         }
+        // Compare the dispute, and the refunds that were made directly at the provider.
         for command in later {
             let Command::Service(service) = command else { continue };
             match &**service {
@@ -103,7 +104,8 @@ impl Providers {
                 _ => {}
             }
         }
-        // The ledger returns a part of the fee for a lost refund only if it has the provider's fee.
+        // The ledger needs the provider's platform fee to return a part of it for a lost refund. Without such a
+        // refund, it is enough that the fee under the account's terms agrees.
         let has_lost_refund = gaps.iter().any(|it| it.kind == Kind::Refund)
             || recorded.is_some_and(|it| it.outside_refunds().withdrawn.iter().any(|it| it.is_done));
         if let Some(amount) = platform_fee
@@ -132,7 +134,8 @@ fn refund_repair(
     if let Some(requested) = requested.filter(|it| it.amount == amount) {
         return (state == RefundState::Done && !requested.is_done).then(|| (Kind::Refund, result(true)));
     }
-    // A pending refund counts as made, because its money is set aside. It is no difference while it may still fail.
+    // No request matches. Record even a pending refund as lost, because its money is set aside. One that the sale
+    // cannot adopt is a difference, unless it may still fail or the charge counts as refunded anyway.
     let is_missing = amount > 0
         && recorded.is_none_or(|it| {
             let is_settled = state == RefundState::Pending || it.disposition == ChargeDisposition::Refunded;

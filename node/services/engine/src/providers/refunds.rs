@@ -141,8 +141,8 @@ impl Provider {
 }
 
 impl Providers {
-    /// Returns whether a refund has to wait for the comparison after a rewind. UnionPay knows a partial refund by its
-    /// number and its time, so it would not recognise a lost one.
+    /// Returns whether a refund has to wait for the comparison after a *rewind*, a restore or takeover that may
+    /// have lost payments. UnionPay knows a partial refund by its number and time, so it could pay a lost one again.
     pub(super) fn may_repeat_lost_refund(&self, provider: &Provider, task: &PaymentTask, terms: PaymentLookup) -> bool {
         let is_partial = matches!(task, PaymentTask::Refund { money, .. } if money.amount != terms.money.amount);
         is_partial

@@ -1,7 +1,7 @@
 //! Sends each webhook its feed at least once, and in order except for `retries`. A position is stored only after its
 //! page was sent.
 //!
-//! Every webhook has its own task, connection and thread, so a slow receiver delays no other.
+//! The root group's leader gives each webhook a task, connection and thread, so a slow receiver delays no other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -147,13 +147,14 @@ impl Sender {
                 other => (self, other),
             };
 
-            // Store the progress if it has changed.
+            // Store the progress if it has changed. A webhook is established once it has caught up after the margin.
             let has_entries = result.as_ref().is_ok_and(|page| !page.entries.is_empty());
             self.progress.is_established |=
                 self.progress.since_ms > 0 && is_past_margin && result.as_ref().is_ok_and(|page| page.caught_up);
             let is_gone = result.as_ref().is_err_and(|it| it.is_gone);
             let resume_at = Instant::now() + self.advance(result);
             let mut stored = progress_of(&self.webhook);
+            // Make the positions equal, so that a new position alone causes no write.
             if !has_entries && saved_at.elapsed() < IDLE_SAVE_INTERVAL {
                 stored.position.clone_from(&self.progress.position);
             }
@@ -199,7 +200,8 @@ impl Sender {
             let result = self.attempt(entry);
             return result.inspect_err(|_| self.retries.postpone(entry_id, self.node.now_ms()));
         }
-        // Newer entries of other groups can push it to a later page. If the feed has none, a later entry has replaced it.
+        // Newer entries of other groups may have pushed it to the next page, so retry from there. If this is the last
+        // page, a later entry has replaced it, and its retries end.
         if let Some(listed) = self.progress.failures.iter_mut().find(|it| it.entry_id == entry_id) {
             if page.unavailable_event_ids.contains(&listed.sale_id) {
                 self.retries.postpone(entry_id, self.node.now_ms());

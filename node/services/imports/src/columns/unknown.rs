@@ -57,7 +57,7 @@ pub(super) struct Unknown<'a> {
     pub today: Date,
 }
 
-/// Returns the one word that a heading has besides its subject.
+/// Joins a heading's words other than `SUBJECTS`.
 fn keyword(heading: &str) -> String {
     let mut words = words(heading);
     words.retain(|word| !is_in(SUBJECTS, word));
@@ -131,13 +131,14 @@ impl Unknown<'_> {
         }
     }
 
+    /// Returns the values which suggest that importing their rows unchanged would be wrong.
     fn doubtful_values(&self, values: &BTreeSet<&str>) -> BTreeSet<String> {
         let is_cancellation = (self.mentions(CANCELLATION) || words(self.heading).contains(&"refund".into()))
             && !self.mentions("policy insurance protection deadline terms");
         let is_spending = self.mentions(SPENDING) && matches!(self.kind, "orders" | "vouchers" | "promo-codes");
         let is_expiry = self.mentions(EXPIRY) && !self.mentions("from since start ab von order payment");
         let (is_party, zone) = (self.is_party_size(), Zone::default());
-        // Beside a word such as "paid", every other value is a status too.
+        // A column with a word such as "paid" probably holds statuses, so its values that are not valid are doubtful.
         let is_valid = |text: &str| status::is_valid("orders", text) == Some(true);
         let is_status = values.len() <= 10
             && !self.mentions("note comment remark bemerkung 备注")
@@ -154,7 +155,7 @@ impl Unknown<'_> {
             yes_or_no(text) == Some(true)
                 || is_set(text) && !self.has_remainders && (self.kind != "orders" || is_past(text))
         };
-        // A remark such as "refunded 3 May", or one of a few words such as "anulowane".
+        // Matches a remark such as "refunded 3 May", or a word such as "anulowane" in a column of few distinct values.
         let reports_cancellation = |text: &str| {
             let first = text.split(' ').next().unwrap_or_default();
             let has_stem = || CANCELLATION.split(' ').any(|stem| fold(text).starts_with(stem));

@@ -12,7 +12,7 @@ use onsale_core::ids::SeatRef;
 use super::Party;
 use super::hall::{COMPANION, Class, Hall, STANDING, Spot, WHEELCHAIR, squared_distance};
 
-/// How many wheelchair places of one class are tried for a party.
+/// How many *anchors* of one class are tried. An anchor is a wheelchair place around which a party is seated.
 const ANCHORS_MAX: usize = 16;
 /// How many seats before and after a wheelchair place are searched for companions.
 const REACH: usize = 100;
@@ -45,6 +45,7 @@ pub(super) fn place(hall: &Hall<'_>, parties: Vec<Party>, allows_worse: bool) ->
         };
         attempt.run(allows_worse);
         let count = |test: fn(&&Party) -> bool| attempt.parties.iter().filter(test).count();
+        // Arrays compare in order, so an obstacle outweighs any worse places, and those outweigh any splits.
         let flaws = [
             count(|it| it.obstacle.is_some()),
             count(|it| it.tickets.iter().any(|ticket| ticket.is_worse)),
@@ -248,7 +249,7 @@ impl Attempt<'_> {
         groups
     }
 
-    /// Puts tickets into the first gap of a pool that is large enough.
+    /// Puts tickets into the first gap of a pool that is large enough. A table must fit them exactly.
     fn fill(&mut self, pool: (Option<u16>, Class), party: usize, tickets: &[usize]) -> Option<()> {
         let (class, size) = (pool.1, tickets.len());
         let pool = self.pools.get_mut(&pool).filter(|_| [0, size].contains(&class.table))?;

@@ -165,6 +165,7 @@ impl Offer {
     pub(crate) fn receive(&mut self, event: SaleId, body: ToOrganiser, events: Option<&Events>, outbox: &mut Outbox) {
         match body {
             ToOrganiser::Reserve { hold, request, need } => {
+                // End the hold's earlier reservation first.
                 self.update(event, Amounts::new(), &[hold]);
                 let result = if events.is_some() { self.reserve(event, hold, need) } else { Err(Amounts::new()) };
                 let answer = match result {
@@ -197,7 +198,7 @@ impl Offer {
         }
     }
 
-    /// Grants all of `need`, or returns what is left. A partial grant would be missing elsewhere, and might go unused.
+    /// Grants all of `need`, or returns what is left. The error is empty if the event has left or a statement is due.
     fn reserve(&mut self, event: SaleId, hold: HoldId, need: Amounts) -> Result<(), Amounts> {
         let account = self.accounts.get(&event).filter(|it| !it.has_left && self.awaited.is_empty());
         let is_test = account.ok_or_else(Amounts::new)?.participation.is_test;
@@ -244,6 +245,7 @@ impl Offer {
             if increase > 0
                 && knew_terms
                 && self.excess(&total) > 0
+                // Test mode cannot overspend.
                 && let (false, counter) = total
             {
                 self.ungranted.insert((event, counter));

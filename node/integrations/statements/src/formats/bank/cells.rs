@@ -154,6 +154,7 @@ impl Reader {
             }
             rows.reverse();
         }
+        // Without signs, one fall is enough, unless every step can also be read as a rise.
         if self.columns.is_signed { falls > rises } else { falls > 0 && rises + 1 < rows.len() }
     }
 
@@ -309,7 +310,8 @@ impl Reader {
             .or_else(|cause| with_year().ok_or_else(|| self.error(self.columns.find(DATES).unwrap_or(0), &cause)))
     }
 
-    /// Checks that the row has the width of the header, and that no unmapped column contradicts the booking.
+    /// Checks that the row has the width of the header, and that no unmapped column contradicts the booking. Such a
+    /// column loses its field in the proposal, so that staff must map it.
     pub fn check(&mut self, row: &[String], is_credit: bool) -> Result<(), Message> {
         let mut beyond = row.iter().skip(self.columns.all.len());
         if row.len() < self.header_width || beyond.any(|it| !it.is_empty()) {
@@ -325,10 +327,11 @@ impl Reader {
                 continue;
             }
             let is_doubtful = match column.field {
+                // The value lies beyond the header, if there is one.
                 Other | Ignore if (1..=at).contains(&self.header_width) => true,
                 // The amount may be under a heading that was not recognised.
                 Other if lacks_amount => is_number(value),
-                // A payer's message has the digits of a reference.
+                // A word may mark an unsigned amount as a debit. Text with digits is taken for a payer's message.
                 Other | Text
                     if lacks_direction
                         && !column.names_person()

@@ -24,6 +24,7 @@ pub(super) const SAME: [Rule; 5] = [
                 && (line.booking.money == old.money || old.reason().is_some() && old.shares.is_empty())
         },
     },
+    // The same bank ID. On a nearby day, or with day and month swapped, the order or the text must agree too.
     Rule {
         key: bank_id_key,
         fits: |line, old| {
@@ -39,6 +40,7 @@ pub(super) const SAME: [Rule; 5] = [
         fits: |line, old| {
             // A camt.053 may add to the text of its camt.054. Within another layout, a booking keeps its text.
             let new = line.source();
+            // One text must have all words of the other.
             let extends = |it: &Source| is_camt(it) && [it.words, new.words].contains(&(it.words & new.words));
             is_on_day(line, old) && in_layout(line, old).is_none_or(extends)
         },
@@ -54,7 +56,7 @@ pub(super) const SAME: [Rule; 5] = [
 /// Rules that find possible duplicates, which staff must decide.
 pub(super) const DOUBTFUL: [Rule; 5] = [
     Rule { key: row_key, fits: |_, _| true },
-    // A buyer is given one account, so one of the two may be mistyped.
+    // The same payment on another account. A buyer is given only one, so a file's IBAN may be mistyped.
     Rule { key: order_key, fits: |line, old| has_day_and_amount(line, old) && !is_same_account(line, old) },
     Rule {
         key: order_key,
@@ -103,7 +105,7 @@ fn day_key(line: &Line) -> Option<Key> {
     line.booking.orders.is_empty().then_some(Key::Day { day, money })
 }
 
-/// Returns how a file of the line's layout showed the booking. All camt files are comparable.
+/// Returns how a file of the line's layout showed the booking, if any did. All camt files count as one layout.
 fn in_layout<'a>(line: &Line, old: &'a Booking) -> Option<&'a Source> {
     let (new, mut all) = (line.source(), old.sources.iter());
     all.clone().find(|it| it.layout == new.layout).or_else(|| all.find(|it| is_camt(it) && is_camt(new)))

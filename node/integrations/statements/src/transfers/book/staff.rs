@@ -50,9 +50,11 @@ impl ManualEntry {
 }
 
 impl Draft<'_> {
+    /// Records an entry unless the book has it. One that may repeat other money, or was reversed, stays open.
     pub fn add_manual(&mut self, entry: &ManualEntry) {
         let (order, money, day) = (entry.order, entry.money, days_of(entry.date));
         let share = Share { order, name: entry.name.clone(), amount: money.amount };
+        // The entry's name serves as its idempotency key.
         let decision = xxhash_rust::xxh3::xxh3_128(share.name.as_bytes());
         if self.shares(order).any(|(_, old)| old.name == share.name)
             || self.latest(Key::Order { order }).any(|it| it.decision == decision)
@@ -136,7 +138,7 @@ impl Draft<'_> {
             Decision::PayBack => self.change(number, |it| it.status = Status::PaidBack),
             Decision::Dismiss => {
                 self.change(number, |it| it.status = Status::Dismissed);
-                // The manual entry that it repeats must not absorb another booking.
+                // Take over the manual entry that it repeats, on any day, so that no later booking is matched with it.
                 if let (Reason::Duplicate, &[order]) = (reason, &booking.orders[..])
                     && !booking.sources.is_empty()
                 {

@@ -38,7 +38,8 @@ impl Draft<'_> {
             }
         }
         undecided.retain(|(_, number)| self.get(*number).unassigned() != 0);
-        // Leave possible duplicates to staff, and settle the others. No event has seen the `unsent` bookings yet.
+        // Leave possible duplicates to staff, and settle the others. `unsettled` bookings still await their turn here.
+        // `unsent` ones had no shares before it, so no event has counted them, and they can still be cancelled.
         let (open_lines, mut unsettled): (Vec<&Line>, HashSet<u32>) = undecided.iter().copied().unzip();
         let originals = self.recognise(&open_lines, &DOUBTFUL, &mut taken);
         let mut unsent = HashSet::new();
@@ -98,7 +99,7 @@ impl Draft<'_> {
         let is_undecided = old.shares.is_empty()
             && old.reason().is_some_and(|it| !matches!(it, Reason::Duplicate | Reason::Refused))
             && (!line.parts.is_empty() || old.money != new.money);
-        // Writing it again also repairs an event that has lost its share.
+        // If an event has lost a share, mark the booking as changed, which sends it again.
         let mut shares = old.counted_shares().iter();
         if shares.any(|it| self.transfers.get(&it.order).is_some_and(|order| !order.has(&it.name))) {
             self.changed.insert(number);
@@ -186,7 +187,8 @@ impl Draft<'_> {
         })
     }
 
-    /// Cancels a booking together with its reversal, leaves it open for staff, or assigns it to its orders.
+    /// Matches a debit with recorded refunds, cancels a booking together with its reversal if neither has counted,
+    /// leaves it open for staff, or assigns it to its orders.
     fn settle(&mut self, line: &Line, number: u32, unsent: &HashSet<u32>, unsettled: &HashSet<u32>) {
         let (reason, is_credit) = (self.get(number).reason(), line.row.amount > 0);
         if reason == Some(Reason::Debit) && self.match_refunds(number, &line.parts) {

@@ -13,7 +13,7 @@ const VEHICLES_MAX: usize = 100;
 /// The distance between two seats, and between two rows.
 const PITCH: f64 = 30.0;
 
-/// Returns the first section of each vehicle.
+/// Makes the draft's sections match `vehicles`, and retires the others. Returns the first section of each vehicle.
 pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit]) -> Result<Vec<usize>, Problem> {
     if !(1..=VEHICLES_MAX).contains(&vehicles.len()) || !are_names(vehicles.iter().map(|it| &it.name)) {
         return invalid(message!("line.vehicles", VEHICLES_MAX));
@@ -25,6 +25,7 @@ pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit
         && old_stops.iter().zip(stops).all(|(old, new)| old == new || !stops.contains(old));
     let (mut first_sections, mut retired_legs, mut seat_legs) = (Vec::new(), Vec::new(), 0);
     for vehicle in vehicles {
+        // A vehicle's ID is the section of its first leg. The vehicles that remain in `coaches` are retired below.
         let known = coaches.iter().position(|legs| Some(legs[0]) == vehicle.id);
         let mut legs = known.map(|at| coaches.remove(at)).unwrap_or_default();
         let model = legs.first().map(|it| draft.map.sections[usize::from(*it)].clone());
