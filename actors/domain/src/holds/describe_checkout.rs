@@ -14,25 +14,30 @@ use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 
 impl Sale {
+    /// `holders_and_answers` mixes two kinds of envelope, which are numbered differently:
+    ///
+    /// - A ticket holder has the ticket's place, counted from 0.
+    /// - Answers to the event's questions have a *position*: 0 for the order, and from 1 for its tickets.
     pub(crate) fn describe_checkout(
         &mut self,
         partner: PartnerId,
         order: OrderId,
         hold: Option<HoldId>,
         contact: Option<&Arc<Envelope>>,
-        holders: &[(u16, Arc<Envelope>)],
+        holders_and_answers: &[(u16, Arc<Envelope>)],
         group: u64,
     ) -> CommandResult {
         let contact = contact.map(|contact| (None, contact));
-        let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
+        let numbered = holders_and_answers.iter().map(|(number, envelope)| (Some(*number), envelope));
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
-        let people = named.chain(contact);
-        // `holders` also carries the answers to the event's questions: at 0 for the order, and from 1 for its tickets.
-        let (answers, holders): (Vec<_>, Vec<_>) = holders.iter().cloned().partition(|(_, it)| it.has_answers());
+        let envelopes = numbered.chain(contact);
+        let (answers, holders): (Vec<_>, Vec<_>) =
+            holders_and_answers.iter().cloned().partition(|(_, it)| it.has_answers());
         let holders = holders.as_slice();
         check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        // The order's own answers may come on top of those for each ticket.
         check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
-        self.vault.check_all(people.clone().map(|(_, it)| it))?;
+        self.vault.check_all(envelopes.clone().map(|(_, it)| it))?;
         for (_, holder) in holders {
             self.vault.check_holder(holder)?;
         }
@@ -40,6 +45,7 @@ impl Sale {
             let held = self.seating.check_hold(hold, partner)?;
             self.orders.check_no_open_payment(hold)?;
             let tickets = self.seating.tickets_in(&held.hold().seats);
+            // The last ticket has place `tickets - 1`, but position `tickets`.
             if holders.iter().any(|(place, _)| u32::from(*place) >= tickets)
                 || answers.iter().any(|(position, _)| u32::from(*position) > tickets)
             {
@@ -53,7 +59,7 @@ impl Sale {
         self.checks_passed = true;
         // Replace any details that this partner stored for the order earlier.
         self.take_checkout(order, |_, entry| entry.partner == partner);
-        for (place, envelope) in people {
+        for (place, envelope) in envelopes {
             let origin = Origin::Checkout { order, hold, place, group };
             self.store_envelope(partner, origin, envelope);
         }

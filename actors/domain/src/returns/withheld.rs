@@ -1,5 +1,7 @@
-//! Tracks an order's *lineage*: the orders that descend from one purchase through exchanges and resales. They keep the
-//! purchase's refund terms and share its discounts.
+//! Withholds money from a refund for discounts that are no longer earned, and releases it later.
+//!
+//! The amounts are recorded in an order's `Lineage`. The orders that descend from one purchase through exchanges and
+//! resales keep the purchase's refund terms and share its discounts.
 //!
 //! After a return, the remaining tickets may no longer qualify for a discount, such as a group rate. This *unearned*
 //! discount is first removed from the returning order's remaining tickets. The rest is *withheld* from its refund, and
@@ -51,7 +53,8 @@ impl Sale {
         for (other, price) in self.related_orders(order) {
             if self.is_paid(other) && Some(other) != except {
                 all.join(price, &self.sections_of(other));
-                // Count a ticket that was resold for less at its original price.
+                // Count a ticket that was resold for less at its original price. A resale is an order of one
+                // ticket, so the markdown belongs to the ticket that `join` has just appended.
                 if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other)) {
                     paid.price = paid.price.saturating_add(lineage.markdown);
                 }
@@ -101,9 +104,13 @@ impl Sale {
     }
 
     /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
+    ///
+    /// This is not simply the complement of `uncovered_discount`: it is at least the money that is still withheld,
+    /// which can exceed the discount that is unearned now.
     pub(crate) fn covered_discount(&self, order: OrderId) -> i64 {
         // If 30 are unearned and earlier returns failed to collect 10 of them, 20 are settled.
         let settled = self.unearned_now(order).saturating_sub(self.uncovered_discount(order));
+        // Withheld money counts as paid until it is released, so it must not be charged again.
         settled.max(self.total_withheld(order))
     }
 
@@ -133,12 +140,16 @@ impl Sale {
         if self.origin(order).is_some() {
             let unearned = self.unearned_discounts(order, self.remaining_tickets(removal));
             let lost = unearned.minus(self.covered_discount(order)).gross();
+            // `lost` already includes what earlier returns left uncovered, so nothing is deferred.
             self.withhold(removal, lost, 0);
         }
     }
 
     /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns as
     /// *uncovered*. If 30 are lost and the refund is 20, all 20 are withheld and 10 are uncovered.
+    ///
+    /// `deferred` is the earlier `uncovered_discount`, if `lost` leaves it out. An exchange passes it, because it charges
+    /// only the discount that it loses itself.
     pub(crate) fn withhold(&self, removal: &mut Removal, lost: i64, deferred: i64) {
         let order = removal.order.id;
         if !self.is_second_hand(order) {
@@ -168,12 +179,12 @@ impl Sale {
         }
     }
 
-    /// Returns, for each order, the retained money that becomes refundable after `removal`. For a cancelled event it
-    /// covers only `order`, because the cancellation visits every order.
+    /// Returns, for each order, the withheld money that becomes refundable after `removal`. For a cancelled event it
+    /// adds the retained money and covers only `order`, because the cancellation visits every order.
     fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
         if self.is_event_cancelled() {
-            let all = self.lineage(order).map(|it| it.withheld.saturating_add(it.retained));
-            return Vec::from_iter(all.map(|amount| (order, amount)));
+            let refundable = self.lineage(order).map(|it| it.withheld.saturating_add(it.retained));
+            return Vec::from_iter(refundable.map(|amount| (order, amount)));
         }
         let withheld = self.total_withheld(order);
         if withheld == 0 {
@@ -194,13 +205,13 @@ impl Sale {
         }))
     }
 
-    /// Adds the retained money that this refund releases. A goodwill refund or a dispute may have used up some of it.
+    /// Adds the money that this refund releases. A goodwill refund or a dispute may have used up some of it.
     pub(crate) fn with_released(&self, mut removal: Removal) -> Removal {
         let own = removal.order.id;
         for (order, amount) in self.releasable(own, Some(&removal)) {
-            let mut retained = self.money_of(order).kept;
-            retained.retain(|fund| !self.has_lost_dispute(fund.source));
-            let refund = amount.min(Fund::total(&retained));
+            let mut kept_funds = self.money_of(order).kept;
+            kept_funds.retain(|fund| !self.has_lost_dispute(fund.source));
+            let refund = amount.min(Fund::total(&kept_funds));
             if order == own {
                 (removal.released, removal.released_refund) = (amount, refund);
             } else if !self.is_second_hand(own) {
@@ -221,7 +232,7 @@ impl Sale {
         }
     }
 
-    /// Refunds the purchase's retained money that has become refundable, and posts it to the ledger.
+    /// Refunds the purchase's money that has become `releasable`, and posts it to the ledger.
     pub(crate) fn release_withheld(&mut self, order: OrderId) {
         for (order, amount) in self.releasable(order, None) {
             self.release(order, amount);

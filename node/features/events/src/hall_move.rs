@@ -11,7 +11,7 @@ use onsale_api::hall_move::{HallMove, MoveObstacle, ProposedParty, ProposedTicke
 use onsale_api::operations::events::hall_move::MoveToHall;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::id_text;
-use onsale_core::ids::SaleId;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::Purpose;
 use onsale_domain::Sale;
@@ -35,6 +35,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
+    /// Prepares the move, and then either applies it or returns a preview.
     async fn move_to_hall(
         &self,
         call: &Call,
@@ -49,12 +50,17 @@ impl EventAdmin {
         let current = self.node.seat_names(&replica).await?;
         let read = self.node.read(&replica, |sale, _| {
             let extensions = sale.extensions();
-            let version = extensions.directory_entry.as_ref().map_or(0, |it| it.version);
-            let terms = (Arc::clone(sale.policy()), sale.price_list().map(|it| it.1), Arc::clone(&extensions.plan));
-            (terms, sale.counts().blocked, extensions.moved.last_request, version)
+            let policy = Arc::clone(sale.policy());
+            let prices = sale.price_list().map(|it| it.1);
+            let plan_state = Arc::clone(&extensions.plan);
+            let blocked_count = sale.counts().blocked;
+            let last_request = extensions.moved.last_request;
+            let directory_version = extensions.directory_entry.as_ref().map_or(0, |it| it.version);
+            (policy, prices, plan_state, blocked_count, last_request, directory_version)
         });
-        let ((policy, prices, state), blocked, last_request, directory_version) = read.await?;
-        if !request.preview && key.0 != 0 && last_request == Some(key.0) {
+        let (policy, prices, plan_state, blocked_count, last_request, directory_version) = read.await?;
+        let is_retry = key != IdempotencyKey::NONE && last_request == Some(key.0);
+        if !request.preview && is_retry {
             return self.completed_move(event_id, current.version).await;
         }
 
@@ -65,7 +71,8 @@ impl EventAdmin {
             return Err(Problem::new(Reason::Conflict, message!("move.promised", purpose)).permanent().into());
         }
 
-        let matching = Matching::new(&current, &policy, &state, &mut hall.seat_map, &request)?;
+        // Prepare: build the revision and find each party's new seats.
+        let matching = Matching::new(&current, &policy, &plan_state, &mut hall.seat_map, &request)?;
         let revision = Revision {
             plan: Wanted::AnotherHall(Box::new(hall)),
             hints: matching.hints(),
@@ -86,11 +93,15 @@ impl EventAdmin {
         let command = prepared.command.clone();
         let planned = self.node.read(&replica, move |sale: &Sale, _| sale.plan_move(&command));
         let parties = planned.await?.map_err(Problem::rejected)?;
+        // House seats are retired with their sections. They count as lost only if the new hall blocks no seat, which
+        // leaves the event without any.
         let mut house_seats_lost = 0;
         if prepared.merged.blocked.is_empty() {
             let leaving = prepared.command.retired_sections.clone();
             house_seats_lost = self.node.read(&replica, move |sale: &Sale, _| house_seats_in(sale, &leaving)).await?;
         }
+
+        // Apply: refuse the move if anything is in its way, or else commit it.
         if !request.preview {
             refuse_obstacles(&parties)?;
             if house_seats_lost > 0 && !request.without_house_seats {
@@ -106,11 +117,12 @@ impl EventAdmin {
             return Ok(done);
         }
 
+        // Preview: describe what the move would do.
         let new_policy = prepared.command.policy.as_ref().map_or(&policy, |it| &it.policy);
         let mut warnings = matching.warnings(&prepared.merged.seat_map, &policy, new_policy, prices.as_deref());
-        warnings.extend((blocked > 0).then(|| message!("move.blocked", blocked)));
+        warnings.extend((blocked_count > 0).then(|| message!("move.blocked", blocked_count)));
         warnings.extend(self.silence_warning(event_id).await?);
-        let (map, blocked) = (prepared.merged.seat_map, prepared.merged.blocked);
+        let (map, new_blocked_seats) = (prepared.merged.seat_map, prepared.merged.blocked);
         let describe = move || {
             let new_sections = &map.sections[current.sections.len()..];
             HallMove {
@@ -118,7 +130,7 @@ impl EventAdmin {
                 plan_version: current.version,
                 first_section: current.sections.len() as u16,
                 capacity: new_sections.iter().map(|it| u64::from(onsale_plan::revision::capacity(it))).sum(),
-                blocked: blocked.into_iter().map(Into::into).collect(),
+                blocked: new_blocked_seats.into_iter().map(Into::into).collect(),
                 house_seats_lost,
                 categories: matching.categories,
                 sections: matching.sections,

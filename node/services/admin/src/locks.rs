@@ -27,6 +27,8 @@ impl<K: Ord> Locks<K> {
 }
 
 impl LocalNode {
+    /// Runs `work`, such as parsing a file, on a blocking thread. It takes its turn with the other work of the event's
+    /// organiser: see `parse_for`.
     pub async fn parse<T: Send + 'static>(
         &self,
         event_id: SaleId,

@@ -69,12 +69,15 @@ async fn next_attempt(
         // The buyer can still pay in the time that is left.
         let _refusal = change::extend(cx, basket, held).await;
     }
+    // A payment that started before the hold was read is an earlier attempt.
+    let was_just_refused =
+        |payment: &api::Payment| !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms;
     for order_id in basket.id.payment_attempt_ids(cx) {
         let mut request = request(cx, basket, order_id, provider);
         add_details(cx, basket, held, &mut request);
         match send(cx, basket, held, request).await {
             // The provider has just refused this attempt, and would refuse the next one too.
-            Ok(Some(payment)) if !payment.refusal.is_empty() && payment.started_at_ms >= held.hold.now_ms => {
+            Ok(Some(payment)) if was_just_refused(&payment) => {
                 return Err(cx.invalid("after.unsupported"));
             }
             Ok(Some(payment)) if payment.state() == api::PaymentState::Over => {}
@@ -105,7 +108,8 @@ pub async fn resume(
     open: &api::Payment,
 ) -> Result<Option<String>, Error> {
     let mut request = request(cx, basket, open.order_id.clone(), &open.provider);
-    if cx.has("email") {
+    let has_submitted_details = cx.has("email");
+    if has_submitted_details {
         // The engine refuses details that differ from the payment's, so a correction is never dropped silently.
         add_details(cx, basket, held, &mut request);
     }
@@ -122,7 +126,11 @@ pub async fn resume(
 pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Result<(), Error> {
     let request = api::AbandonPaymentRequest { event_id: basket.id.event_id, order_id: open.order_id.clone() };
     let payment = cx.call(request).await?.payment.unwrap_or_default();
-    if payment.state() == api::PaymentState::Awaiting || open.transfer.is_some() && payment.state() == open.state() {
+    let is_still_awaited = payment.state() == api::PaymentState::Awaiting;
+    // An open bank transfer is `Processing`, not `Awaiting`. It can be ended only while no money has arrived, and an
+    // unchanged state shows that it was not ended.
+    let is_transfer_still_open = open.transfer.is_some() && payment.state() == open.state();
+    if is_still_awaited || is_transfer_still_open {
         return Err(cx.invalid("checkout.on_its_way"));
     }
     Ok(())
@@ -183,17 +191,22 @@ async fn send(
 ) -> Result<Option<api::Payment>, Error> {
     let other_event_ids = basket.id.other_event_ids.clone();
     if !basket.others.is_empty() {
+        // A basket of several parts, with one payment for all.
         let request = basket_request(cx, basket, held, request);
         Ok(cx.call(request).await?.payment)
     } else if held.credit > 0 {
+        // A purchase that a voucher covers in whole or in part.
         voucher::pay(cx, request, &basket.voucher, held.due()).await
     } else if !basket.id.is_season() {
+        // Ordinary tickets for one event.
         Ok(cx.call(request).await?.payment)
     } else if held.price.total > 0 {
+        // A season ticket that costs money.
         let totals = held.totals.clone();
         let request = api::StartSeasonPaymentRequest { payment: Some(request), other_event_ids, totals };
         Ok(cx.call(request).await?.payment)
     } else {
+        // A free season ticket, which is confirmed without a payment.
         let confirm = api::ConfirmSeasonRequest {
             event_id: request.event_id,
             idempotency_key: request.idempotency_key,
