@@ -1,6 +1,7 @@
 //! The step of the waiting-room test that joins, queries status and presents a pass over a session stream.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use onsale_proto::channel::v1::session_result::Result as Outcome;
 use onsale_proto::channel::v1::{
@@ -11,7 +12,7 @@ use onsale_tools::load::keys::IdGenerator;
 use onsale_tools::load::packed::{Answers, CallHeader, Writer};
 use onsale_tools::load::{Call, Line};
 
-use super::Partner;
+use super::{Partner, TIMEOUT};
 
 /// The number of visitors who join in this step.
 pub const JOINED: usize = 2;
@@ -39,15 +40,19 @@ pub async fn check_calls(event_id: u64, partner: &Partner, keys: &mut IdGenerato
         session_call::Call::Status(StatusManyRequest { event_id, visitors, linearizable: true })
     };
     let call = |call_id, call| SessionCall { call_id, call: Some(call) };
-    let message = SessionRequest {
-        calls: vec![
-            call(3, join),
-            call(4, status(vec![bytes(&partner.ids[0]), bytes(&[9; 16])])),
-            call(5, status(Vec::new())),
-        ],
-        packed: writer.take(),
-    };
-    let (nested, packed) = exchange(partner, message).await;
+    let query = call(4, status(vec![bytes(&partner.ids[0]), bytes(&[9; 16])]));
+    let calls = vec![call(3, join), query.clone(), call(5, status(Vec::new()))];
+    let (mut nested, packed) = exchange(partner, SessionRequest { calls, packed: writer.take() }).await;
+    // On a busy machine, the leader may not hear from its followers in time for a linearizable read.
+    let deadline = Instant::now() + TIMEOUT;
+    while let Outcome::Failed(failed) = &nested[&4]
+        && failed.retry_after_ms > 0
+        && Instant::now() < deadline
+    {
+        tokio::time::sleep(Duration::from_millis(failed.retry_after_ms.into())).await;
+        let retry = SessionRequest { calls: vec![query.clone()], ..SessionRequest::default() };
+        nested.extend(exchange(partner, retry).await.0);
+    }
     assert!(packed[&1].starts_with("Done"), "{packed:?}");
     let invalid = format!("reason: {}", RejectionReason::PassInvalid as i32);
     assert!(packed[&2].contains(&invalid), "{packed:?}");
