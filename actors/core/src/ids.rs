@@ -1,19 +1,14 @@
 //! Identifiers. All are chosen before a command is proposed, never while it is applied.
 
-use std::borrow::Cow;
 use std::fmt;
 use std::num::ParseIntError;
 use std::str::FromStr;
-
-use schemars::{JsonSchema, Schema, SchemaGenerator};
-use serde::{Deserialize, Serialize};
 
 use crate::digest::hash_key;
 use crate::stored::Stored;
 
 /// A sale: an event, or an organiser. Users know an event's as its event ID.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SaleId(pub u64);
 
 /// A hold, chosen by the caller (a UUIDv7 as 128 bits).
@@ -96,21 +91,6 @@ impl FromStr for SaleId {
 
     fn from_str(text: &str) -> Result<Self, ParseIntError> {
         text.parse().map(SaleId)
-    }
-}
-
-/// In the API's schemas, the ID is a plain number.
-impl JsonSchema for SaleId {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> Cow<'static, str> {
-        u64::schema_name()
-    }
-
-    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        u64::json_schema(generator)
     }
 }
 

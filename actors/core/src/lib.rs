@@ -1,8 +1,7 @@
 //! The parts of a sale that know nothing of `Sale`: its encoding, its tables, and the state that every hold and payment
 //! passes through. `onsale-domain` combines them into the state machine.
 //!
-//! Like the domain, the crate uses no async, I/O, randomness, floats, unordered maps or tracing. Only the JSON of
-//! `SaleId` uses serde.
+//! Like the domain, the crate uses no async, I/O, randomness, floats, unordered maps, serde or tracing.
 //!
 //! ```text
 //!   state     seating       seats, best available, holds and limits; knows no money

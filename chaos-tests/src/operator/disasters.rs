@@ -10,7 +10,6 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use onsale_api::recovery::{LastRecovery, RecoveryNote, RecoveryReport, RecoveryStep};
 use onsale_api::text::time_text;
 use onsale_backup::{Backup, Store};
-use onsale_core::ids::SaleId;
 use rand::RngExt as _;
 use serde_json::json;
 
@@ -140,7 +139,7 @@ impl Operator {
             *self.tally.entry(label.into()).or_default() += count as usize;
         }
         for RecoveryNote { event_id, text } in &report.decisions {
-            let is_about = |event: &u64| *event_id == Some(SaleId(*event)) || text.contains(&event.to_string());
+            let is_about = |event: &u64| *event_id == Some(*event) || text.contains(&event.to_string());
             let is_undone = report.restored_to.is_some() && !self.shop.events.iter().any(is_about);
             ensure!(is_undone, "the recovery needs a manual step: {text}");
         }

@@ -31,7 +31,7 @@ const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these change
 
 #[derive(Debug, Serialize)]
 struct Report {
-    event_id: Option<SaleId>,
+    event_id: Option<u64>,
     changes: Vec<String>,
     /// Notes about other events with the same name, which are left alone.
     stays: Vec<String>,
@@ -71,7 +71,7 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> Result<Outpu
         && desired.spec.open
         && ["paused", "closed"].contains(&event.phase.as_str())
     {
-        let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
+        let advice = errors::state_advice(client, SaleId(event.entry.event_id), &event.phase);
         eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
     }
     let note = (!same_name_events.is_empty())
@@ -94,7 +94,7 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> Result<Outpu
     }
     let mut warnings = Vec::new();
     for (index, step) in steps.into_iter().enumerate() {
-        let result = execute(client, desired, report.event_id, step, &mut warnings).with_context(|| {
+        let result = execute(client, desired, report.event_id.map(SaleId), step, &mut warnings).with_context(|| {
             let (before, change) = (&report.changes[..index], &report.changes[index]);
             match report.event_id {
                 Some(event) if index > 0 => {
@@ -104,7 +104,7 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> Result<Outpu
                 _ => format!("cannot {change}"),
             }
         });
-        report.event_id = Some(result?);
+        report.event_id = Some(result?.0);
     }
     terminal::warn(&warnings);
     let event = report.event_id.unwrap_or_default();
@@ -128,7 +128,7 @@ fn confirm(plan: &str) -> Result<bool> {
 fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, String)> {
     let get = |event: SaleId| Ok((Some(client.send(&api::get_event(event))?), String::new()));
     if let Some(event) = spec.event {
-        return get(event);
+        return get(SaleId(event));
     }
     let EventList { events, .. } = client.send(&api::list_events())?;
     let named: Vec<&EventEntry> = events.iter().filter(|event| event.name.trim() == spec.name.trim()).collect();
@@ -138,7 +138,7 @@ fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, Stri
     if matching.is_empty()
         && !spec.another
         && let Some(event) =
-            events.iter().find(|it| may_be_renamed(spec, it) && !events::is_cancelled(client, it.event_id))
+            events.iter().find(|it| may_be_renamed(spec, it) && !events::is_cancelled(client, SaleId(it.event_id)))
     {
         bail!(
             "{name:?} may be a new name for {:?}, which is {}. To rename that event, set `event = {}` in the file. To \
@@ -149,7 +149,7 @@ fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, Stri
         );
     }
     match matching[..] {
-        [event] => get(event.event_id),
+        [event] => get(SaleId(event.event_id)),
         [] if named.is_empty() || spec.another => Ok((None, describe_starts(&named))),
         [] => bail!(
             "{name:?} already exists with another start time: {}. To reschedule it, set \
@@ -214,7 +214,7 @@ fn execute(
                 plan: &desired.plan,
             },
         )?;
-        return Ok(created.entry.event_id);
+        return Ok(SaleId(created.entry.event_id));
     };
     let set_options = |body| client.execute(&api::SetQueueOptions { event_id, body });
     match step {

@@ -181,8 +181,13 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> Result<Output
                 (order_id, amount) = (Some(id), minor_units);
             }
             let action = serde_json::from_value(json!(args.action))?;
-            let body =
-                api::BookingDecision { action, organiser: args.organiser, event_id: args.event, order_id, amount };
+            let body = api::BookingDecision {
+                action,
+                organiser: args.organiser,
+                event_id: args.event.map(|id| id.0),
+                order_id,
+                amount,
+            };
             let decision = api::DecideBankBooking { booking_id: parameter("booking_id", &args.booking_id)?, body };
             Ok(report(client.json(&decision)?, "booked_on amount unassigned state", &[]))
         }

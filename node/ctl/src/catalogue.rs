@@ -16,7 +16,7 @@ pub struct Catalogue(pub BTreeMap<SaleId, CatalogueEntry>);
 
 #[derive(Default, Deserialize)]
 pub struct CatalogueEntry {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
@@ -45,7 +45,7 @@ impl Catalogue {
             let Ok(page) = search.and_then(|it| client.send_request::<Page>(&it)) else {
                 break;
             };
-            events.extend(page.events.into_iter().map(|it| (it.event_id, it)));
+            events.extend(page.events.into_iter().map(|it| (SaleId(it.event_id), it)));
             next = page.next_page.filter(|next| *next != token);
         }
         Catalogue(events)
@@ -61,16 +61,16 @@ impl Catalogue {
 
     /// Returns the state to display. A `reserved` event has an ID, but its creation has not finished.
     pub fn state(&self, entry: &EventEntry) -> &str {
-        match (entry.state.as_str(), self.0.get(&entry.event_id)) {
+        match (entry.state.as_str(), self.0.get(&SaleId(entry.event_id))) {
             ("reserved", _) => "incomplete",
             ("closed", None) => "closed",
             (_, Some(it)) if it.sold_out && it.phase == "open" => "open (sold out)",
-            _ => self.phase(entry.event_id),
+            _ => self.phase(SaleId(entry.event_id)),
         }
     }
 
     pub fn starts_at(&self, entry: &EventEntry) -> String {
-        let listed = self.0.get(&entry.event_id);
+        let listed = self.0.get(&SaleId(entry.event_id));
         listed.and_then(|it| date(it.starts_at.as_deref()?)).or_else(|| local_start(entry)).unwrap_or_default()
     }
 

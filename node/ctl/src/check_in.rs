@@ -183,14 +183,14 @@ impl Args {
         let directory = self.data_dir.clone().unwrap_or_else(|| ".".into());
         let gate = percent_encode(&self.name);
         let file = directory.join(format!("gate-{gate}.events.json"));
-        let mut saved: BTreeMap<String, SaleId> = files::read_json(&file).unwrap_or_default();
+        let mut saved: BTreeMap<String, u64> = files::read_json(&file).unwrap_or_default();
         let name = event_names::folded(&self.event);
         let mut failure = anyhow::anyhow!("--url names no node");
         for node in nodes {
             match event_names::list(&node.with_timeout(TIMEOUT * 2), &self.event) {
                 Ok(events) => {
                     let id = event_names::find(&events, &self.event)?;
-                    saved.insert(name, id);
+                    saved.insert(name, id.0);
                     std::fs::create_dir_all(&directory)
                         .with_context(|| format!("cannot create {}", directory.display()))?;
                     files::write_json(&file, &saved)?;
@@ -199,7 +199,7 @@ impl Args {
                 Err(error) => failure = error,
             }
         }
-        saved.get(&name).copied().ok_or(failure)
+        saved.get(&name).copied().map(SaleId).ok_or(failure)
     }
 
     /// Returns the document number in a line, unless the line may be the next visitor's ticket.

@@ -3,6 +3,7 @@
 //! The command line is parsed twice. The first pass finds the names and the cluster to ask, and the second reads each
 //! name as its ID. So every `EVENT` argument takes names, and commands only ever see IDs.
 
+use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -26,13 +27,17 @@ const LISTED_MAX: usize = 12;
 pub struct EventNames(Arc<Mutex<BTreeMap<String, SaleId>>>);
 
 impl EventNames {
-    /// Makes the `EVENT` arguments of a command and its subcommands accept names. Their type must be `SaleId`.
+    /// Makes the `EVENT` arguments of a command and its subcommands accept names. Their type must be `SaleId`,
+    /// or `u64` in a type that is also serialised.
     pub fn accept(&self, command: Command) -> Command {
         let command = command.mut_args(|arg| {
             if !matches!(arg.get_value_names(), Some([name]) if name.as_str() == "EVENT") {
                 return arg;
             }
             let names = self.clone();
+            if arg.get_value_parser().type_id() == TypeId::of::<u64>() {
+                return arg.value_parser(move |text: &str| names.parse(text).map(|id| id.0));
+            }
             arg.value_parser(move |text: &str| names.parse(text))
         });
         command.mut_subcommands(|child| self.accept(child))
@@ -97,7 +102,7 @@ pub fn find(events: &[EventEntry], text: &str) -> Result<SaleId> {
     let (matching, words) = (named(events, text), Search::new(text));
     let similar = Vec::from_iter(events.iter().filter(|it| words.matches([it.name.as_str()])));
     match matching.len() {
-        1 => Ok(matching[0].event_id),
+        1 => Ok(SaleId(matching[0].event_id)),
         0 if similar.is_empty() => bail!("no event is named {text:?}. List events with `onsale ctl events list`"),
         0 => bail!("no event is named {text:?}. Similar names: {}", describe(similar)),
         count => {
@@ -109,12 +114,12 @@ pub fn find(events: &[EventEntry], text: &str) -> Result<SaleId> {
 /// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
 pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> Result<SaleId> {
     let mut matching = named(events, text);
-    matching.sort_by_key(|event| (event.series_id != Some(event.event_id.0), start_ms(event)));
+    matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
     let is_one_series = matching.iter().all(|event| {
         event.series_id.is_some() && event.series_id == matching[0].series_id && same_in_order(&event.name, text)
     });
     match matching.first() {
-        Some(first) if is_one_series && id(text)?.is_none() => Ok(first.event_id),
+        Some(first) if is_one_series && id(text)?.is_none() => Ok(SaleId(first.event_id)),
         _ => find(events, text),
     }
 }

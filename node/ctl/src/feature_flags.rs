@@ -72,7 +72,8 @@ pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
                 value: set.value,
                 // `None` keeps the current restriction, and an empty list removes it.
                 channels: Some(set.channels).filter(|ids| set.all_channels || !ids.is_empty()),
-                event_ids: Some(set.events).filter(|ids| set.all_events || !ids.is_empty()),
+                event_ids: Some(Vec::from_iter(set.events.iter().map(|id| id.0)))
+                    .filter(|ids| set.all_events || !ids.is_empty()),
                 tolerance: set.tolerance,
                 again: set.again,
                 remove: false,

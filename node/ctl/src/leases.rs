@@ -76,7 +76,7 @@ pub enum Leases {
 
 #[derive(Serialize, Deserialize)]
 struct Lease {
-    event_id: SaleId,
+    event_id: u64,
     /// The event's name and date.
     #[serde(default)]
     event: String,
@@ -135,7 +135,7 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             // Close the lease first, because the report may be applied even if its response is lost.
             lease.is_closed |= last || files::now_ms() >= lease.until_ms;
             files::write_json(&file, &lease)?;
-            let (event_id, order_id) = (lease.event_id, parameter("order_id", &lease.lease_id)?);
+            let (event_id, order_id) = (SaleId(lease.event_id), parameter("order_id", &lease.lease_id)?);
             let sold = lease.sold.iter().map(|position| u16::try_from(*position)).collect::<Result<_, _>>()?;
             let sales = api::ReportLease { event_id, order_id, body: ReportLease { sold, is_last: lease.is_closed } };
             let (response, is_same) =
@@ -201,7 +201,7 @@ impl Lease {
         );
         ensure!(self.seen_ms - now_ms <= CLOCK_SLACK_MS, "this computer's clock is behind. Correct it before selling");
         let requested = numbers.iter().map(|number| {
-            let short = onsale_tickets::TicketId::parse_display_number(self.event_id, number)
+            let short = onsale_tickets::TicketId::parse_display_number(SaleId(self.event_id), number)
                 .map(onsale_tickets::TicketId::short);
             let short = short.with_context(|| format!("ticket {number}"))?;
             let position = self.unsold().find(|position| self.tickets[position - 1]["number"] == short.as_str());

@@ -136,7 +136,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> Result<Output> {
                     body: Period { from: None, until: until.clone() },
                 })?;
                 let ledger = client.json(&api::GetBalances { event_id: event })?;
-                closed.push(json!({ "event_id": event, "closed_until": rows(&ledger["closed"]).last() }));
+                closed.push(json!({ "event_id": event.0, "closed_until": rows(&ledger["closed"]).last() }));
             }
             let lists = [("events", "event_id closed_until")];
             report(json!({ "events": closed }), "", &lists)
@@ -150,7 +150,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> Result<Output> {
             let mut changed = Vec::new();
             for event in event_ids(client, &events, TestEvents::Included)? {
                 let result = client.json(&api::SetHolder { event_id: event, body: request.clone() })?;
-                changed.extend((result["is_used"] == true).then_some(event));
+                changed.extend((result["is_used"] == true).then_some(event.0));
             }
             anyhow::ensure!(
                 !changed.is_empty(),
@@ -184,7 +184,7 @@ pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Res
         if !skipped.is_empty() {
             eprintln!("note: events in test mode skipped: {}. Name an event to include it", skipped.len());
         }
-        return Ok(chosen.iter().map(|event| event.event_id).collect());
+        return Ok(chosen.iter().map(|event| SaleId(event.event_id)).collect());
     }
     let parts = || events.split(',').map(str::trim);
     let has_names = parts().any(|part| part.parse::<SaleId>().is_err());

@@ -32,7 +32,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> Result<Output> {
         Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(OrderOrHold { id, event }) => {
             let order_id = parameter("order_id", &id)?;
-            let look_up = || client.send(&api::FindOrder { order_id }).map(|row| row.event_id);
+            let look_up = || client.send(&api::FindOrder { order_id }).map(|row| SaleId(row.event_id));
             let event = event.map_or_else(look_up, Ok)?;
             Output::applied(&client.send(&api::CancelOrder { event_id: event, order_id })?, "order cancelled")
         }
@@ -50,7 +50,7 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> Result<Output> {
         }
         Holds::Release(OrderOrHold { id, event }) => {
             let hold_id = parameter("hold_id", &id)?;
-            let look_up = || client.send(&api::FindHold { hold_id }).map(|row| row.event_id);
+            let look_up = || client.send(&api::FindHold { hold_id }).map(|row| SaleId(row.event_id));
             let event = event.map_or_else(look_up, Ok)?;
             Output::applied(&client.send(&api::ReleaseHold { event_id: event, hold_id })?, "hold released")
         }
@@ -181,7 +181,8 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
             Ok(Output::done(&text))
         }
         Nodes::Recover { lost, accept_data_loss, lose_event } => {
-            let request = Recover { lost_nodes: lost, accept_data_loss, lose_events: lose_event };
+            let request =
+                Recover { lost_nodes: lost, accept_data_loss, lose_events: lose_event.iter().map(|id| id.0).collect() };
             nodes::recover(client, request)
         }
         Nodes::Remove { node, accept_reduced_redundancy } => nodes::remove(client, node, accept_reduced_redundancy),
@@ -231,5 +232,6 @@ pub fn observe(client: &Client, sale: SaleId) -> Result<Output> {
 
 fn query(search: Search) -> SearchQuery {
     let Search { event, partner, buyer, state, from, to, page, page_size } = search;
+    let event = event.map(|id| id.0);
     SearchQuery { event, partner, buyer, state, from, to, page, page_size: page_size.map(|size| size as usize) }
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use onsale_api::responses::OrderRow;
 use onsale_api::timestamp;
-use onsale_core::ids::SaleId;
 use serde_json::Value;
 
 use crate::api;
@@ -23,7 +22,7 @@ pub struct Details {
 /// Returns details by order ID. Orders are left out where the report is unavailable.
 pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
     // The report is filtered by event and time, so find the period that each event's orders span.
-    let mut periods: BTreeMap<SaleId, (i64, i64)> = BTreeMap::new();
+    let mut periods: BTreeMap<u64, (i64, i64)> = BTreeMap::new();
     for order in orders {
         let at = timestamp::parse(&order.placed_at).unwrap_or_default();
         let (first, last) = periods.entry(order.event_id).or_insert((at, at));

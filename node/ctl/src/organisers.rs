@@ -3,6 +3,7 @@
 use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::requests::MoveEvent;
+use onsale_core::ids::SaleId;
 
 use crate::client::Client;
 use crate::{Output, api, tables};
@@ -30,7 +31,9 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let list = client.send(&api::ListOrganiserActors {})?;
     let actor_id = |name: &str| {
         let actor = list.organisers.iter().find(|it| it.organiser == name || it.actor_id.to_string() == name);
-        actor.map(|it| it.actor_id).with_context(|| format!("{name:?} has no actor. See `onsale ctl organisers list`"))
+        actor
+            .map(|it| SaleId(it.actor_id))
+            .with_context(|| format!("{name:?} has no actor. See `onsale ctl organisers list`"))
     };
     match verb {
         Verb::List => {

@@ -24,7 +24,7 @@ pub struct ProblemList {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ProblemEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     #[serde(skip)]
     pub starts_at: String,
@@ -46,8 +46,8 @@ pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
 }
 
 fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {
-    let summary = client.send(&api::get_event(entry.event_id));
-    let queue = client.send_optional("NO_ROOM", &api::GetQueue { event_id: entry.event_id });
+    let summary = client.send(&api::get_event(SaleId(entry.event_id)));
+    let queue = client.send_optional("NO_ROOM", &api::GetQueue { event_id: SaleId(entry.event_id) });
     let problems = diagnose(entry, summary, queue);
     (!problems.is_empty()).then(|| ProblemEvent {
         event_id: entry.event_id,

@@ -55,7 +55,7 @@ struct Report {
     #[serde(rename = "unfit")]
     conflicts: Vec<Remark>,
     /// The events that were paused, because some places of their lost orders could not be blocked.
-    paused_events: Vec<SaleId>,
+    paused_events: Vec<u64>,
     dry_run: bool,
     /// Lines without a recording, which a dry run cannot try.
     untried: usize,
@@ -70,7 +70,7 @@ struct Report {
 struct Remark {
     partner_id: u32,
     channel: u16,
-    event_id: SaleId,
+    event_id: u64,
     /// The ID of the order, or of a released hold.
     id: String,
     /// The seats of a confirmed order, each as SECTION:FIRST-LAST.
@@ -118,7 +118,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> Result<Output> {
     // The resolver completes work that spans events. It runs last, or it would redo what was about to be reinstated.
     for recorded in gap.recordings.iter().filter(|_| !args.dry_run) {
         // After a failure, the event starts the resolver by itself.
-        let _started = crate::transactions::resolve(client, Some(recorded.event_id));
+        let _started = crate::transactions::resolve(client, Some(SaleId(recorded.event_id)));
     }
     if !args.dry_run {
         pause_unprotected(client, &mut report)?;
@@ -148,7 +148,7 @@ fn pause_unprotected(client: &Client, report: &mut Report) -> Result<()> {
     let unprotected = report.conflicts.iter().filter(|it| !it.not_kept.is_empty());
     for event_id in set_of(unprotected.map(|it| it.event_id)) {
         // An event that is not on sale refuses this.
-        if send(client, &api::PauseSale { event_id })?.is_ok() {
+        if send(client, &api::PauseSale { event_id: SaleId(event_id) })?.is_ok() {
             report.paused_events.push(event_id);
         }
     }
@@ -162,7 +162,7 @@ type Outcome = Result<Reinstated, String>;
 fn enter(client: &Client, line: &Line) -> Result<Outcome> {
     match &line.by_hand {
         Some(reason) => Ok(Err(format!("needs manual action: {reason}"))),
-        None => send(client, &api::ReinstateOrder { event_id: line.event_id, body: line.request.clone() }),
+        None => send(client, &api::ReinstateOrder { event_id: SaleId(line.event_id), body: line.request.clone() }),
     }
 }
 
@@ -213,7 +213,7 @@ fn block_seats(client: &Client, line: &Line) -> Result<Reinstated> {
         price: None,
         ..line.request.clone()
     };
-    let block = api::ReinstateOrder { event_id: line.event_id, body: seats };
+    let block = api::ReinstateOrder { event_id: SaleId(line.event_id), body: seats };
     let mut outcome = send(client, &block)?;
     // Blocking is refused as a whole when a buyer takes one of the seats at that moment.
     if outcome.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {

@@ -34,7 +34,7 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
     let kinds = set_of(settings.iter().map(|it| it.kind.clone()));
     settings.retain(|it| {
         it.kind.eq_ignore_ascii_case(&kind.replace('-', "_"))
-            && event.is_none_or(|id| it.event_id == Some(id))
+            && event.is_none_or(|id| it.event_id == Some(id.0))
             && subject.as_ref().is_none_or(|subject| it.subject == *subject)
     });
     let kinds = if kinds.is_empty() { "none".to_owned() } else { Vec::from_iter(kinds).join(", ") };
@@ -53,12 +53,12 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
 }
 
 /// Also returns the events that cannot be read.
-fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<SaleId>)> {
+fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
     let UnsafeSettings { mut settings, events_elsewhere } = client.send(&api::ListUnsafeSettings {})?;
     let mut unread = Vec::new();
     for event_id in events_elsewhere {
         // A frozen or unreachable event must not hide the others.
-        match client.send(&api::ListUnsafeEventSettings { event_id }) {
+        match client.send(&api::ListUnsafeEventSettings { event_id: SaleId(event_id) }) {
             Ok(found) => settings.extend(found.settings),
             Err(error) => {
                 eprintln!("warning: cannot check event {event_id}: {error:#}");
@@ -69,7 +69,7 @@ fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<SaleId>)> {
     Ok((settings, unread))
 }
 
-fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<SaleId>) -> anyhow::Result<Output> {
+fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<u64>) -> anyhow::Result<Output> {
     settings.sort_by(|a, b| a.kind.cmp(&b.kind));
     let sections = settings.chunk_by(|a, b| a.kind == b.kind).map(|same| {
         let UnsafeSetting { kind, risk, remedy, fix, .. } = &same[0];

@@ -176,7 +176,7 @@ fn details(client: &Client, event_id: SaleId, edit: EditDetails, json: bool) -> 
             series.overrides.iter().map(|it| format!("\nevent {} overrides {}", it.event_id, it.fields.join(", ")));
         return Output::new(&series, table.trim_fmt() + String::from_iter(overrides).as_str());
     }
-    series.overrides.retain(|it| edit.reset.contains(&it.event_id));
+    series.overrides.retain(|it| edit.reset.contains(&SaleId(it.event_id)));
     let mut change = DescribeSeries {
         name: edit.name,
         venue: edit.venue,
@@ -234,7 +234,7 @@ fn show(result: &SeriesResult) -> Result<Output> {
     let mut table = tables::new_table(&["event", "starts at", "outcome", "notes"]);
     for row in &result.performances {
         table.add_row([
-            tables::number(row.event_id.map(|id| id.0)),
+            tables::number(row.event_id),
             row.starts_at.as_deref().and_then(date).unwrap_or_default(),
             format!("{:?}", row.outcome).to_lowercase(),
             row.error.as_ref().map_or_else(|| row.notes.join("; "), |error| error.detail.to_string()),

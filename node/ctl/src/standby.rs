@@ -87,9 +87,16 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                  repeat the command with --lose-since {since}"
             )
         }
-        Verb::TakeOver { site, lose_since, lose_event, without, primary_is_off, force: _ } => {
-            take_over(client, TakeOver { site, lose_since, lose_events: lose_event, without, primary_is_off })
-        }
+        Verb::TakeOver { site, lose_since, lose_event, without, primary_is_off, force: _ } => take_over(
+            client,
+            TakeOver {
+                site,
+                lose_since,
+                lose_events: lose_event.iter().map(|id| id.0).collect(),
+                without,
+                primary_is_off,
+            },
+        ),
     }
 }
 

@@ -27,7 +27,7 @@ fn parse(line: &str) -> Result<Args, clap::Error> {
 
 fn entry() -> EventEntry {
     EventEntry {
-        event_id: SaleId(42),
+        event_id: 42,
         name: "Aida".into(),
         venue: "Arena".into(),
         test_mode: true,
@@ -140,7 +140,7 @@ fn queue() -> Queue {
         fair: true,
         high_demand: false,
         message: Default::default(),
-        event_id: SaleId(42),
+        event_id: 42,
         phase: "open".into(),
         paused: false,
         closed: false,
@@ -220,7 +220,7 @@ fn event_problems_are_diagnosed() {
     assert_eq!(check(sold_out), "");
     let list = ProblemList {
         events: vec![ProblemEvent {
-            event_id: SaleId(42),
+            event_id: 42,
             name: "Aida".into(),
             starts_at: String::new(),
             leader: None,

@@ -43,7 +43,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 }
 
 pub fn resolve(client: &Client, actor: Option<SaleId>) -> anyhow::Result<ResolverStarted> {
-    let started = client.send(&api::StartResolver { query: ResolverQuery { actor_id: actor } })?;
+    let started = client.send(&api::StartResolver { query: ResolverQuery { actor_id: actor.map(|id| id.0) } })?;
     anyhow::ensure!(
         started.unreachable_actors.is_empty(),
         "cannot start the resolver in {}: there was no answer in time. Check `onsale ctl groups list`, and repeat \
@@ -53,15 +53,15 @@ pub fn resolve(client: &Client, actor: Option<SaleId>) -> anyhow::Result<Resolve
     Ok(started)
 }
 
-fn name_actors(ids: &BTreeSet<SaleId>) -> String {
-    Vec::from_iter(ids.iter().copied().map(name_actor)).join(", ")
+fn name_actors(ids: &BTreeSet<u64>) -> String {
+    Vec::from_iter(ids.iter().copied().map(SaleId).map(name_actor)).join(", ")
 }
 
 fn describe(list: &TransactionList) -> String {
     let mut table = tables::new_table(&["actor", "age (s)", "state", "waits for", "work"]);
     for work in &list.pending {
         table.add_row([
-            name_actor(work.actor_id),
+            name_actor(SaleId(work.actor_id)),
             tables::number(work.age_s),
             work.state.clone(),
             name_actors(&work.peers.iter().copied().collect()),

@@ -25,7 +25,7 @@ pub struct EventFile {
     /// Identifies the event, together with `starts_at`.
     pub name: String,
     /// Identifies the event by ID instead.
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     /// Allows creating the event although others have the same name, or the same venue and start.
     #[serde(default)]
     pub another: bool,

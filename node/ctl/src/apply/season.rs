@@ -24,7 +24,7 @@ pub struct SeasonEvent {
     ends_at: Option<String>,
     sale_closes_at: Option<String>,
     /// Identifies the event by ID, so that it can be renamed or rescheduled.
-    event: Option<SaleId>,
+    event: Option<u64>,
     /// Replaces the season's price list.
     prices: Option<PathBuf>,
 }
@@ -52,7 +52,7 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<
         reports.push(output.json);
         tables.push(output.table);
     }
-    let event_ids: Option<Vec<SaleId>> = reports.iter().map(|report| report["event_id"].as_u64().map(SaleId)).collect();
+    let event_ids: Option<Vec<u64>> = reports.iter().map(|report| report["event_id"].as_u64()).collect();
     if let Some(ids) = &event_ids {
         tables.push(format!("season {}", crate::tables::joined(ids, " ")));
     }

@@ -168,7 +168,7 @@ fn enable_queue(queue: &EnableQueue) -> Result<Step> {
 
 /// Fails if the file's test mode or seating plan differs from the event's, because it cannot change them.
 fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> Result<()> {
-    let (id, plan) = (event.entry.event_id, desired.plan.display());
+    let (id, plan) = (SaleId(event.entry.event_id), desired.plan.display());
     if u64::from(desired.places) != event.seats.total {
         bail!(
             "event {id} has {} places, but {plan} has {}. Change its seating plan with \
@@ -226,7 +226,7 @@ struct InvitedPartner {
 /// Plans the update of an existing event. Fails if the file states something that cannot be applied.
 pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> Result<Vec<Step>> {
     let DesiredEvent { spec, source, .. } = desired;
-    let id = event.entry.event_id;
+    let id = SaleId(event.entry.event_id);
     check_fixed_parts(client, desired, event)?;
     let invited = invited_partners(client, id)?;
     // Plan the details, rules, prices, policy and waiting room, in the order in which they are applied.

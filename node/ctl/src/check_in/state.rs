@@ -66,7 +66,7 @@ pub fn store(dir: &Path, api_key: &str, bundle: OfflineBundle) -> Result<Bundle>
 fn write_bundle(dir: &Path, api_key: &str, bundle: &OfflineBundle) -> Result<()> {
     let encrypted = secret::encrypt(api_key.as_bytes(), BUNDLE_CONTEXT, serde_json::to_vec(bundle)?);
     let encrypted = encrypted.context("cannot encrypt the offline bundle")?;
-    files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.0.to_be_bytes()[..], &encrypted[..]].concat())
+    files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.to_be_bytes()[..], &encrypted[..]].concat())
 }
 
 /// Returns the stored bundle, unless there is none or it was saved with another key.

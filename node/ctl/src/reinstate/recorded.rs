@@ -20,7 +20,7 @@ use crate::client::Client;
 
 /// The order IDs to skip in all events, each with the conflicting event and the reason. A season ticket, which has the
 /// same ID in all its events, and an exchange between events must be reinstated in all of them or in none.
-type Omitted = BTreeMap<String, (SaleId, String)>;
+type Omitted = BTreeMap<String, (u64, String)>;
 
 /// Replays the recordings, and returns the lines that have none.
 pub fn reapply(
@@ -54,7 +54,8 @@ pub fn reapply(
             allow_new_codes: args.allow_new_codes,
             dry_run,
         };
-        let response = super::send(client, &api::ReapplyChanges { event_id: recorded.event_id, body: request })?;
+        let response =
+            super::send(client, &api::ReapplyChanges { event_id: SaleId(recorded.event_id), body: request })?;
         anyhow::Ok(response.unwrap_or_else(|reason| refused(recorded, &reason)))
     };
 
@@ -77,7 +78,7 @@ pub fn reapply(
 
     // Replay each recording, and report the outcome of each of its lines.
     let has_line =
-        |event_id: SaleId, id: &String| recordings.iter().any(|it| it.event_id == event_id && it.ids.contains(id));
+        |event_id: u64, id: &String| recordings.iter().any(|it| it.event_id == event_id && it.ids.contains(id));
     for (event_id, (recorded, lines)) in events {
         let mut result = send(recorded, &omitted, args.dry_run)?;
         // Drop a conflict about an order whose line is in another event, such as the new order of an exchange. It is

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_api::responses::{HoldPage, OrderPage};
+use onsale_core::ids::SaleId;
 
 use super::{align_right, new_table, paged};
 use crate::catalogue::Catalogue;
@@ -30,10 +31,10 @@ pub fn orders(page: &OrderPage, catalogue: &Catalogue, details: &BTreeMap<String
             buyer(row.buyer_key.as_deref(), &row.buyer),
             details.map_or(&row.state, |it| &it.state).clone(),
             row.seats.to_string(),
-            catalogue.local_time(row.event_id, &row.placed_at),
+            catalogue.local_time(SaleId(row.event_id), &row.placed_at),
             details.map_or_else(|| "?".to_owned(), |it| it.total.clone()),
             details.map_or_else(|| "?".to_owned(), |it| it.name.clone()),
-            catalogue.title(row.event_id),
+            catalogue.title(SaleId(row.event_id)),
         ]);
     }
     align_right(&mut table, &[1, 2, 5, 7]);
@@ -51,9 +52,9 @@ pub fn holds(page: &HoldPage, catalogue: &Catalogue) -> String {
             buyer(row.buyer_key.as_deref(), &row.buyer),
             row.state.clone(),
             row.seats.to_string(),
-            catalogue.local_time(row.event_id, &row.placed_at),
-            catalogue.local_time(row.event_id, &row.deadline),
-            catalogue.title(row.event_id),
+            catalogue.local_time(SaleId(row.event_id), &row.placed_at),
+            catalogue.local_time(SaleId(row.event_id), &row.deadline),
+            catalogue.title(SaleId(row.event_id)),
         ]);
     }
     align_right(&mut table, &[1, 2, 5]);

@@ -3,7 +3,6 @@
 
 use onsale_api::responses::{GroupList, NodeView, SeatCounts};
 use onsale_api::shedding::Class;
-use onsale_core::ids::SaleId;
 use serde::{Serialize, Serializer};
 
 use super::poll::{Event, Sample};
@@ -59,7 +58,7 @@ pub struct NodeRow {
 
 #[derive(Serialize)]
 pub struct EventRow {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     #[serde(skip)]
     pub starts_at: String,

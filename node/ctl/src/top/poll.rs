@@ -139,18 +139,18 @@ fn fallbacks(url: &str, addresses: Vec<String>) -> Vec<String> {
 
 /// Returns the events to show, and the number of others that are not closed.
 fn choose(list: EventList, selected: &[SaleId], catalogue: &Catalogue) -> Result<(Vec<EventEntry>, usize)> {
-    let is_listed = |id: &&SaleId| list.events.iter().any(|entry| entry.event_id == **id);
+    let is_listed = |id: &&SaleId| list.events.iter().any(|entry| entry.event_id == id.0);
     if let Some(id) = selected.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");
     }
     let is_open = |entry: &EventEntry| entry.state == "opened";
     let open = list.events.iter().filter(|entry| is_open(entry)).count();
     let mut events = list.events;
-    events.retain(|entry| selected.contains(&entry.event_id) || selected.is_empty() && is_open(entry));
+    events.retain(|entry| selected.contains(&SaleId(entry.event_id)) || selected.is_empty() && is_open(entry));
     events.sort_by_key(|entry| {
-        let phase = catalogue.phase(entry.event_id);
+        let phase = catalogue.phase(SaleId(entry.event_id));
         let is_finished = matches!(phase, "closed" | "cancelled");
-        let id = entry.event_id;
+        let id = SaleId(entry.event_id);
         let demand = Reverse(catalogue.0.get(&id).map_or(0, |it| it.popularity));
         // Demand outranks being on sale, because an announced event can already have a full waiting room.
         (is_finished, demand, phase == "announced", start_ms(entry), Reverse(id))
@@ -161,16 +161,16 @@ fn choose(list: EventList, selected: &[SaleId], catalogue: &Catalogue) -> Result
 }
 
 fn fetch_event(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
-    let summary = client.send(&api::get_event(entry.event_id));
+    let summary = client.send(&api::get_event(SaleId(entry.event_id)));
     let at = Instant::now();
     let queue = match summary {
-        Ok(_) => client.send_optional("NO_ROOM", &api::GetQueue { event_id: entry.event_id }),
+        Ok(_) => client.send_optional("NO_ROOM", &api::GetQueue { event_id: SaleId(entry.event_id) }),
         Err(_) => Ok(None),
     };
     Event {
         at,
         starts_at: catalogue.starts_at(&entry),
-        is_cancelled: catalogue.phase(entry.event_id) == "cancelled",
+        is_cancelled: catalogue.phase(SaleId(entry.event_id)) == "cancelled",
         summary: summary.as_ref().ok().cloned(),
         queue: queue.as_ref().ok().cloned().flatten(),
         problems: problems::diagnose(&entry, summary, queue),
@@ -197,7 +197,7 @@ mod tests {
     #[test]
     fn the_busiest_events_are_shown_unless_others_are_named() {
         let entry = |event_id| EventEntry {
-            event_id: SaleId(event_id),
+            event_id,
             state: if event_id == 20 { "closed" } else { "opened" }.into(),
             ..EventEntry::default()
         };
@@ -211,7 +211,7 @@ mod tests {
             let events = (1..=20).map(entry).collect();
             let selected = Vec::from_iter(selected.iter().copied().map(SaleId));
             let (entries, others) = choose(EventList { events, next_page: None }, &selected, &catalogue).ok()?;
-            Some((entries.iter().map(|entry| entry.event_id.0).collect(), others))
+            Some((entries.iter().map(|entry| entry.event_id).collect(), others))
         };
         // Events 2 and 1 have demand. The newest of the rest follow, except 18 (announced) and 19 (cancelled).
         let busiest: Vec<u64> = [2, 1].into_iter().chain((8..=17).rev()).collect();

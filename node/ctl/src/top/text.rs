@@ -158,8 +158,6 @@ fn size(bytes: f64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use onsale_core::ids::SaleId;
-
     use super::*;
 
     #[test]
@@ -170,7 +168,7 @@ mod tests {
             attention: vec![name.into()],
             nodes: Vec::new(),
             events: vec![EventRow {
-                event_id: SaleId(1),
+                event_id: 1,
                 name: name.into(),
                 starts_at: String::new(),
                 is_cancelled: false,

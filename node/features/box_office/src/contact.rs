@@ -37,7 +37,7 @@ impl BoxOfficeAdmin {
         let season_event_ids = self.node.query(event_id, move |sale, _| {
             let season = sale.season(order).into_iter();
             let events = season.flat_map(|it| std::iter::once(&it.terms.first).chain(&it.others));
-            Vec::from_iter(events.copied())
+            Vec::from_iter(events.map(|id| id.0))
         });
         let keep_codes = Some(!is_from_shop(&person));
         let contact = OrderContact {

@@ -100,7 +100,7 @@ impl BoxOfficeAdmin {
             }
         };
         let event_id = result.map_err(|refusal| reword(name_seat(refusal, &map), message!("refund.exchange")))?;
-        Ok(Exchanged { event_id, order_id: id_text(key.0) })
+        Ok(Exchanged { event_id: event_id.0, order_id: id_text(key.0) })
     }
 
     /// Returns the command without its note. An exchange for another event uses all of it but the seats.
@@ -196,7 +196,7 @@ impl BoxOfficeAdmin {
     ) -> Answer<()> {
         let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
         let payment = command.payment.clone();
-        let new_event = other.event_id;
+        let new_event = SaleId(other.event_id);
         let cost = cart_cost(&self.node, caller, event_id, other, &command).await?;
         let read = self.node.query(event_id, move |sale, now_ms| {
             let owner = sale.order(command.order).ok_or(Rejection::UnknownOrder)?.partner;
@@ -220,7 +220,7 @@ impl BoxOfficeAdmin {
             contact: rebooking.contact.clone(),
             holders: holders.chain(answers).collect(),
         };
-        let staged = self.node.command_as(seller, other.event_id, key, stage.into());
+        let staged = self.node.command_as(seller, new_event, key, stage.into());
         // Without seats, the new order exists already, and the old event has the outcome or soon will.
         if staged.await?.seats.seats() > 0 {
             let note = rebooking.trade_in.note;
@@ -240,10 +240,10 @@ fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id:
     }
     let Some(other) = &request.other_event else { return Ok(()) };
     let old = node.event_entry(event_id)?;
-    let new = node.event_entry(other.event_id)?;
+    let new = node.event_entry(SaleId(other.event_id))?;
     let reason = if !caller.can_access(&new.organiser) {
-        return Err(Problem::unknown_event(other.event_id));
-    } else if other.event_id == event_id {
+        return Err(Problem::unknown_event(SaleId(other.event_id)));
+    } else if other.event_id == event_id.0 {
         "is the order's own event. Specify seats instead"
     } else if old.organiser != new.organiser {
         "belongs to another organiser. Refund the tickets and sell new ones"
@@ -276,7 +276,7 @@ fn payment_reference(sale: &Sale, order: OrderId) -> PaymentReference {
 async fn cart_size(node: &LocalNode, caller: &Caller, other: &OtherEvent) -> Option<u32> {
     let id = HoldId(requests::id("hold_id", &other.hold_id).ok()?);
     let partner = seller(caller).0;
-    let size = node.query(other.event_id, move |sale, _| {
+    let size = node.query(SaleId(other.event_id), move |sale, _| {
         let hold = sale.hold(id).filter(|hold| hold.partner == partner)?;
         Some(sale.primary_places(&hold.seats).seats())
     });
@@ -297,7 +297,7 @@ async fn cart_cost(
     let (Ok(basis), Ok(hold)) = (basis.await?, requests::id("hold_id", &other.hold_id).map(HoldId)) else {
         return Ok(other.total);
     };
-    let cart = node.try_event_query(other.event_id, GetCost { hold, partner: seller(caller).0, basis }).await?;
+    let cart = node.try_event_query(SaleId(other.event_id), GetCost { hold, partner: seller(caller).0, basis }).await?;
     Ok(cart.ok().filter(|it| it.price.amount == other.total).map_or(other.total, |it| it.cost))
 }
 

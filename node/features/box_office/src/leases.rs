@@ -63,7 +63,7 @@ impl BoxOfficeAdmin {
         let (until_ms, sale_ends_ms) = ends.await.map_err(retry_with_same_key(key))?;
         let details = stored.details(event_id, &venue.map, Some(&venue.key));
         Ok(Leased {
-            event_id,
+            event_id: event_id.0,
             event: self.node.performance(event_id)?.label(),
             lease_id: details.order_id,
             made_at_ms: self.node.now_ms(),

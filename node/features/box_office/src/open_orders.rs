@@ -34,7 +34,7 @@ impl BoxOfficeAdmin {
         ListOpenOrders { query: search }: ListOpenOrders,
     ) -> Answer<OpenOrders> {
         let caller = &call.caller;
-        if let Some(event_id) = search.event {
+        if let Some(event_id) = search.event.map(SaleId) {
             if let Some(own) = &caller.organiser {
                 self.node.check_event_owner(event_id, own)?;
             }
@@ -42,7 +42,7 @@ impl BoxOfficeAdmin {
             self.node.replica(event_id)?;
         }
         let mut events = self.node.select_events(caller, onsale_engine::timeline::EventIndex::current);
-        events.retain(|it| search.event.is_none_or(|id| id.0 == it.sale_id));
+        events.retain(|it| search.event.is_none_or(|id| id == it.sale_id));
         let (is_masked, scope) = (!caller.role.may(Right::ReadPersonal), self.node.order_scope(caller));
         let (text, mut orders) = (search.q.unwrap_or_default(), Vec::new());
         for event in events {
@@ -99,7 +99,7 @@ fn find(sale: &Sale, scope: Option<OrderScope>, text: &str, person: Option<&Pers
 fn row(sale: &Sale, event_id: SaleId, event: &str, order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
     let payment = sale.payment(order).filter(|it| it.is_processing());
     let row = OpenOrder {
-        event_id,
+        event_id: event_id.0,
         event: event.into(),
         order_id: id_text(order.0),
         name: String::new(),

@@ -98,7 +98,7 @@ impl BoxOfficeAdmin {
     async fn reply_with_list(&self, call: &Call, list: List, query: requests::OrderQuery) -> Answer<Reply> {
         let (filter, (size, start)) = (query.filter()?, query.page()?);
         let request = self.node.admit_table(call, query.format)?;
-        let mut scan = self.start_scan(&call.caller, list, filter, query.event, start).await?;
+        let mut scan = self.start_scan(&call.caller, list, filter, query.event.map(SaleId), start).await?;
         let rows = scan.step(size).await?;
         let table = Table {
             rows_in_all: None,

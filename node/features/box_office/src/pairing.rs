@@ -53,10 +53,10 @@ impl BoxOfficeAdmin {
         let caller = &call.caller;
         let request = body.checked()?;
         let mut events = Vec::new();
-        for event_id in &request.events {
-            let event = self.node.event_entry(*event_id)?;
+        for event_id in request.events.iter().copied().map(SaleId) {
+            let event = self.node.event_entry(event_id)?;
             if !caller.can_access(&event.organiser) {
-                return Err(Problem::unknown_event(*event_id).into());
+                return Err(Problem::unknown_event(event_id).into());
             }
             events.push(event);
         }
@@ -66,7 +66,7 @@ impl BoxOfficeAdmin {
         }
         let limits = PairingLimits {
             until_ms: expiry_ms(&self.node, caller, request.until.as_deref(), &events).await?,
-            events: request.events.iter().map(|id| id.0).collect(),
+            events: request.events,
             doors: request.doors,
             is_paired: false,
         };
@@ -175,7 +175,7 @@ fn view(key_id: &str, access: &Access, limits: &PairingLimits) -> Pairing {
     Pairing {
         key_id: key_id.into(),
         name: access.holder.clone(),
-        events: limits.events.iter().copied().map(SaleId).collect(),
+        events: limits.events.clone(),
         doors: limits.doors.clone(),
         until: time_text(limits.until_ms),
         status: if limits.is_paired { "paired" } else { "waiting" },

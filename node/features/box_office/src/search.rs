@@ -228,7 +228,7 @@ fn parse_states(text: &str) -> Vec<RowState> {
 fn order_row(row: &Row) -> OrderRow {
     OrderRow {
         order_id: id_text(row.order.map_or(0, |order| order.0)),
-        event_id: row.sale,
+        event_id: row.sale.0,
         hold_id: id_text(row.hold.0),
         partner_id: row.partner.0,
         channel: row.channel.0,
@@ -248,7 +248,7 @@ fn order_row(row: &Row) -> OrderRow {
 fn hold_row(row: &Row) -> HoldRow {
     HoldRow {
         hold_id: id_text(row.hold.0),
-        event_id: row.sale,
+        event_id: row.sale.0,
         partner_id: row.partner.0,
         channel: row.channel.0,
         buyer: id_text(row.buyer.0),

@@ -95,7 +95,7 @@ impl BoxOfficeAdmin {
             let places = offer.into_iter().flat_map(|(offer, _)| offer.places);
             renewal = Some(OrderRenewal {
                 season: invitation.season.clone(),
-                event_id: invitation.event,
+                event_id: invitation.event.0,
                 until: time_text(invitation.period.until_ms),
                 renewal_code: id_text(code),
                 is_renewed,
@@ -128,7 +128,7 @@ pub fn check_name(node: &LocalNode, event: &SaleEntry, joins: Option<bool>) -> A
 fn date(node: &LocalNode, event_id: SaleId) -> Answer<Date> {
     let entry = node.event_entry(event_id)?;
     Ok(Date {
-        event_id,
+        event_id: event_id.0,
         name: entry.name.clone(),
         starts_at: (entry.starts_at_ms > 0).then(|| time_text(entry.starts_at_ms as u64)),
     })

@@ -69,7 +69,7 @@ impl BoxOfficeAdmin {
                 Some(secret) => secret,
                 None => self.ensure_secret(event_id, key).await?,
             };
-            Ok(ScannerKey { event_id, public_key: EventKey::new(event_id, secret).scanner_key() })
+            Ok(ScannerKey { event_id: event_id.0, public_key: EventKey::new(event_id, secret).scanner_key() })
         })
     }
 

@@ -132,7 +132,7 @@ impl CustomerAdmin {
                 ContactKind::Reminder => "reminder",
             },
             at: time_text(contact.at_ms),
-            event_id: found.event,
+            event_id: found.event.0,
             starts_at: (event.starts_at_ms != 0)
                 .then(|| self.node.zone(found.event).local(event.starts_at_ms).to_string()),
             event: event.name,

@@ -210,7 +210,7 @@ fn view(record: &Record) -> ConsentRecord {
         wording: record.wording().to_owned(),
         language: person.language.clone(),
         shop: person.order_url.clone(),
-        event_id: consent.source.event,
+        event_id: consent.source.event.0,
         order_id: id_text(consent.source.order.0),
         requested_at: time_text(consent.source.at_ms),
         confirmed_at: time_text(consent.confirmed_ms),

@@ -53,7 +53,7 @@ impl CustomerAdmin {
                 Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
             for (id, found) in client.cards(no_cards).await.map_err(unavailable)? {
                 plans.push(MembershipPlan {
-                    event_id: id,
+                    event_id: id.0,
                     name: self.node.event_entry(id)?.name,
                     organiser: organiser.clone(),
                     test_mode: found.is_test,
@@ -209,7 +209,7 @@ fn describe(event_id: SaleId, plan: &str, card: &Card, decryptor: &Decryptor) ->
     let contact = decryptor.decrypt(card.contact.as_ref()).map_err(Problem::rejected)?;
     let holder = decryptor.decrypt(card.holder.as_ref()).map_err(Problem::rejected)?.name;
     Ok(MemberCard {
-        event_id,
+        event_id: event_id.0,
         plan: plan.into(),
         order_id: id_text(card.order.0),
         place: u32::from(card.number.place) + 1,

@@ -234,7 +234,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
         let (order, place) = entry.order_and_position();
         PersonalEntry {
             entry: entry.id(),
-            event_id: entry.event_id,
+            event_id: entry.event_id.0,
             partner_id: entry.kept.partner.0,
             purpose: entry.kept.origin.purpose().name().into(),
             statement: entry.statement.clone(),
@@ -248,7 +248,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
     let mut entries = Vec::from_iter(entries);
     for (organiser, records) in &findings.marketing {
         entries.extend(records.consents.iter().map(|it| PersonalEntry {
-            event_id: it.consent.source.event,
+            event_id: it.consent.source.event.0,
             partner_id: it.consent.source.partner.0,
             statement: it.wording().into(),
             given_at: time_text(it.consent.source.at_ms),
@@ -261,14 +261,14 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
             entries.push(marketing_entry(vec![("organiser".into(), organiser.clone()), ("tag".into(), tag)]));
         }
     }
-    PersonalEntries { entries, incomplete_events: findings.incomplete.iter().copied().collect() }
+    PersonalEntries { entries, incomplete_events: findings.incomplete.iter().map(|id| id.0).collect() }
 }
 
 /// Describes a consent or a tag. It is in no event's vault, so it has no ID and no retention period.
 fn marketing_entry(texts: Vec<(String, String)>) -> PersonalEntry {
     PersonalEntry {
         entry: String::new(),
-        event_id: SaleId(0),
+        event_id: 0,
         partner_id: 0,
         purpose: "marketing".into(),
         statement: String::new(),

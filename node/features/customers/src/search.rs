@@ -45,7 +45,7 @@ impl CustomerAdmin {
             organisers.entry(name).or_default();
         }
         organisers.retain(|name, events| {
-            events.retain(|event| query.event.is_none_or(|it| it == *event));
+            events.retain(|event| query.event.is_none_or(|it| it == event.0));
             caller.can_access(name)
                 && query.organiser.as_ref().is_none_or(|it| it == name)
                 && (query.event.is_none() || !events.is_empty())

@@ -225,12 +225,12 @@ fn parse_rule(rule: &TagRule) -> Result<Rule, Problem> {
     let (product, ticket_type) = (rule.product.trim().to_owned(), rule.ticket_type.trim().to_owned());
     validate_text("product", &product)?;
     validate_text("ticket_type", &ticket_type)?;
-    Ok(Rule { event: rule.event_id, series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
+    Ok(Rule { event: rule.event_id.map(SaleId), series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
 }
 
 fn rule_view(rule: &Rule) -> TagRule {
     TagRule {
-        event_id: rule.event,
+        event_id: rule.event.map(|id| id.0),
         series_id: rule.series,
         product: rule.ticket.product.clone(),
         ticket_type: rule.ticket.ticket_type.clone(),

@@ -53,7 +53,7 @@ impl EventAdmin {
             Err(error @ NoProposal::Unusable(_)) => return Err(Problem::bad_request(error.to_string()).into()),
             Err(reason) => {
                 return Ok(responses::PriceProposal {
-                    event_id,
+                    event_id: event_id.0,
                     proposal_id: None,
                     why: reason.to_string(),
                     categories: Vec::new(),
@@ -64,7 +64,7 @@ impl EventAdmin {
         let proposal = Proposal { id: call.key.0, made_at_ms: self.node.now_ms(), why: reason, suggestions };
         self.proposals.put(event_id, proposal);
         Ok(responses::PriceProposal {
-            event_id,
+            event_id: event_id.0,
             proposal_id: Some(id_text(call.key.0)),
             why: reason.text().into(),
             categories,
@@ -103,7 +103,7 @@ impl EventAdmin {
             "prices decided"
         );
         Ok(responses::PriceDecision {
-            event_id,
+            event_id: event_id.0,
             proposal_id: id_text(proposal),
             approved: approve,
             by: key_id,
@@ -160,14 +160,14 @@ impl EventAdmin {
         let visible = found.recommendations.iter().filter_map(|item| {
             let event = map.sales.get(&item.event.0)?;
             call.caller.can_access(&event.organiser).then(|| responses::Recommended {
-                event_id: item.event,
+                event_id: item.event.0,
                 name: event.name.clone(),
                 starts_at: self.node.view(event).starts_at_local,
                 likeness: item.likeness,
             })
         });
         Ok(responses::RecommendationList {
-            event_id,
+            event_id: event_id.0,
             recommendations: visible.take(RECOMMENDED_MAX).collect(),
             orders: found.orders,
             age_s: found.age.as_secs(),
@@ -210,7 +210,7 @@ fn forecast(event_id: SaleId, state: &State) -> responses::Forecast {
         None => "it is not selling".into(),
     };
     responses::Forecast {
-        event_id,
+        event_id: event_id.0,
         size: size.name().into(),
         phase: phase_name(*phase).into(),
         seats: now.capacity,

@@ -20,7 +20,7 @@ pub fn event_view(event_id: SaleId, map: SeatMap, positions_only: bool) -> Event
 pub(crate) fn view(event_id: SaleId, map: SeatMap, positions_only: bool) -> Layout {
     let SeatMap { name, categories, sections, width, height, stage, shapes, .. } = map;
     Layout {
-        event_id,
+        event_id: event_id.0,
         name,
         width,
         height,

@@ -38,8 +38,14 @@ impl EventAdmin {
     pub fn move_actor<'a>(&'a self, replica: &'a SaleHandle, to: GroupId) -> BoxFuture<'a, Answer<Moved>> {
         Box::pin(async move {
             let (event_id, from) = (replica.id(), replica.group());
-            let unmoved =
-                Moved { event_id, from_group: from, to_group: to, pause_ms: None, copied_bytes: 0, paused_bytes: 0 };
+            let unmoved = Moved {
+                event_id: event_id.0,
+                from_group: from,
+                to_group: to,
+                pause_ms: None,
+                copied_bytes: 0,
+                paused_bytes: 0,
+            };
             // A replica that proves its leadership owns the event, even if this node's map is stale.
             if from == to {
                 let proof = async { replica.read_barrier().await.and(replica.read(|_| ()).await) };

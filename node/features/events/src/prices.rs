@@ -189,7 +189,7 @@ impl EventAdmin {
             let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
             let unmatched = parsed.map(|parsed| parsed.for_event(&event, &[]).1);
             Prices {
-                event_id,
+                event_id: event_id.0,
                 version,
                 currency: stored.list.currency.clone(),
                 outdated,
@@ -225,7 +225,7 @@ impl EventAdmin {
             }
         };
         Ok(responses::Earnings {
-            event_id,
+            event_id: event_id.0,
             currency: last.list.currency.clone(),
             decimals: last.list.decimals,
             orders,

@@ -111,7 +111,7 @@ impl EventAdmin {
             let (caller, key) = (&call.caller, call.key);
             let (event, [prices, policy]) = self.event_from_products(caller, key, body).await?;
             let event = for_caller(event, call, invited_only)?;
-            let event_id = self.create(event).boxed().await?.entry.event_id;
+            let event_id = SaleId(self.create(event).boxed().await?.entry.event_id);
             let _guard = self.node.event_locks.lock(event_id).await;
             if !prices.is_empty() {
                 self.put_prices(caller, event_id, step(key, PRICES_STEP), prices).boxed().await?;

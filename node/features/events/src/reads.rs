@@ -150,7 +150,7 @@ impl EventAdmin {
         let with_purpose: u64 = purposes.iter().map(|purpose| purpose.seats).sum();
         let seats = u64::from(remarks.blocked);
         Ok(Blocked {
-            event_id,
+            event_id: event_id.0,
             seats,
             without_purpose: seats.saturating_sub(with_purpose),
             purposes,
@@ -250,7 +250,7 @@ fn debug_view(node_id: u64, event_id: SaleId, summary: &Summary) -> Belief {
     let counts = &summary.counts;
     Belief {
         node_id,
-        event_id,
+        event_id: event_id.0,
         phase: phase_name(summary.phase).into(),
         leads_in_term: summary.leads,
         revision: summary.revision.0,
@@ -279,7 +279,7 @@ pub(crate) fn freeze_reason(state: &FreezeState) -> String {
 fn seats_view(event_id: SaleId, seats: &SeatsView) -> Seats {
     let sections = seats.sections.iter().enumerate();
     Seats {
-        event_id,
+        event_id: event_id.0,
         revision: seats.revision.0,
         applied_index: seats.applied_index,
         sections: sections

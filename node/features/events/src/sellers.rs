@@ -239,12 +239,12 @@ impl EventAdmin {
         key: IdempotencyKey,
         edit: Value,
     ) -> Answer<()> {
-        let edits = vec![SeriesEdit { events: Some(event_ids), edit }];
+        let edits = vec![SeriesEdit { events: Some(event_ids.iter().map(|id| id.0).collect()), edit }];
         let task = SeriesTask::Edit(EditSeries { edits });
         let (_, rows) = Box::pin(self.change_series(caller, event_id, key, task)).await?;
         if let Some(row) = rows.into_iter().find(|it| !matches!(it.outcome, Changed | Unchanged)) {
             let problem = row.error.unwrap_or_else(Problem::unknown_outcome);
-            return Err(problem.with("event_id", row.event_id.unwrap_or(event_id)).into());
+            return Err(problem.with("event_id", row.event_id.unwrap_or(event_id.0)).into());
         }
         Ok(())
     }

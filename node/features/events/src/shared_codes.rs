@@ -211,7 +211,7 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
     let members =
         offer.members.iter().filter(|it| it.is_test == test_mode && (it.uses > 0 || it.is_offered && !it.has_left));
     let events =
-        Vec::from_iter(members.map(|it| SharedOfferUse { event_id: it.event, used: it.uses, discount: it.discount }));
+        Vec::from_iter(members.map(|it| SharedOfferUse { event_id: it.event.0, used: it.uses, discount: it.discount }));
     let id = |kind| (target.kind == kind).then(|| target.id.clone());
     SharedOffer {
         rule: id(TargetKind::Rule),
@@ -227,6 +227,6 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
         used: events.iter().map(|it| it.used).sum(),
         discount: events.iter().map(|it| it.discount).fold(0, i64::saturating_add),
         events,
-        waiting_for: Vec::from_iter(offer.unconfirmed),
+        waiting_for: offer.unconfirmed.iter().map(|id| id.0).collect(),
     }
 }

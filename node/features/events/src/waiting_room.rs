@@ -297,7 +297,7 @@ fn view(event_id: SaleId, report: &RoomReport, options: RoomOptions, handle: &Sa
     let sold_per_s = per_s(rates.sold_per_1000_s());
     let (listed, appended) = lanes.split_at(lanes.len().saturating_sub(options.has_appended_lane.into()));
     Queue {
-        event_id,
+        event_id: event_id.0,
         phase: match room.phase {
             RoomPhase::Gathering => "gathering",
             RoomPhase::AwaitsBeacon => "awaits_beacon",

@@ -16,7 +16,7 @@ impl EventAdmin {
     /// Checks both the price list and the policy, because the policy decides when the event ends.
     pub(crate) async fn with_file_warnings(&self, mut applied: Applied) -> Applied {
         // The change has been applied, so a failed check must not look like a refusal.
-        let warnings = self.file_warnings(applied.event_id).await;
+        let warnings = self.file_warnings(SaleId(applied.event_id)).await;
         applied.warnings.extend(warnings.unwrap_or_default());
         applied
     }

@@ -63,13 +63,14 @@ impl MessageAdmin {
     }
 
     async fn list_mailings(&self, call: &Call, ListMailings { query }: ListMailings) -> Answer<MailingList> {
-        let organiser = self.mailing_owner(&call.caller, query.organiser, query.event)?;
+        let event_id = query.event.map(SaleId);
+        let organiser = self.mailing_owner(&call.caller, query.organiser, event_id)?;
         let skip = query.page.unwrap_or(0);
-        let event = query.event.map(|id| (id, self.node.map().series_of(id.0)));
+        let event = event_id.map(|id| (id, self.node.map().series_of(id.0)));
         let list = stored::ListMailings { event, skip, count: PAGE_MAX + 1 };
         let found = self.node.query_organiser(&organiser, &list).await?;
         Ok(MailingList {
-            time_zone: self.mailing_zone(&organiser, query.event).name().to_owned(),
+            time_zone: self.mailing_zone(&organiser, event_id).name().to_owned(),
             has_server: self.node.sends_email(&organiser),
             next_page: (found.len() > PAGE_MAX as usize).then(|| skip + PAGE_MAX),
             mailings: found.iter().take(PAGE_MAX as usize).map(|it| self.show_mailing(&organiser, it)).collect(),
@@ -221,7 +222,7 @@ impl MessageAdmin {
         let mut audience = MailingAudience { organiser: Some(organiser.to_owned()), ..MailingAudience::default() };
         let kind = match &content.audience {
             Audience::Holders { event, series, filter } => {
-                audience.event_id = Some(*event);
+                audience.event_id = Some(event.0);
                 audience.whole_series = series.is_some();
                 audience.upcoming_only = filter.is_upcoming;
                 audience.day = filter.day_ms.map(|it| self.node.zone(*event).civil(it.0 as i64).date().to_string());
@@ -251,7 +252,7 @@ impl MessageAdmin {
             customer_id: customer.map(|id| id_text(public_id(organiser, id))),
             cause: cause.clone(),
         });
-        let event = audience.event_id.and_then(|id| self.node.event_entry(id).ok());
+        let event = audience.event_id.and_then(|id| self.node.event_entry(SaleId(id)).ok());
         Mailing {
             mailing_id: id_text(content.id),
             kind: kind.into(),

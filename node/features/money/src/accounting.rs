@@ -119,7 +119,7 @@ impl MoneyAdmin {
         }
         if let Some(member) = series_member {
             let series = self.node.series(caller, member)?.events;
-            entries.retain(|entry| series.iter().any(|event| event.event_id.0 == entry.sale_id));
+            entries.retain(|entry| series.iter().any(|event| event.event_id == entry.sale_id));
         }
         entries.retain(|entry| entry.test_mode == query.test_mode);
         if let Some(organiser) = &query.organiser {

@@ -107,7 +107,7 @@ impl MoneyAdmin {
         Some(Matter {
             what: "bank_bookings",
             count: excerpt.open_count.into(),
-            event_id: SaleId(event.sale_id),
+            event_id: event.sale_id,
             name: event.name.clone(),
             starts_at: self.node.view(event).starts_at_local,
         })
@@ -118,7 +118,7 @@ fn decision_of(request: &BookingDecision, is_credit: bool) -> Result<Decision, P
     use BookingAction::*;
     let refuse = |reason: &str| Err(Problem::bad_request(reason));
     let order = match (request.event_id, &request.order_id) {
-        (Some(event), Some(order)) => Some((event, OrderId(onsale_api::requests::id("order_id", order)?))),
+        (Some(event), Some(order)) => Some((SaleId(event), OrderId(onsale_api::requests::id("order_id", order)?))),
         (None, None) => None,
         _ => return refuse("event_id and order_id: give both or neither"),
     };
@@ -151,7 +151,7 @@ async fn views(book: &Book<'_>, caller: &Caller, bookings: &[Arc<Booking>], text
         let orders = shares.into_iter().map(|((event, order), amount)| {
             let entry = map.sales.get(&event.0).filter(|it| it.organiser == book.organiser);
             BookingOrder {
-                event_id: event,
+                event_id: event.0,
                 event_name: entry.map(|it| it.name.clone()).unwrap_or_default(),
                 order_id: id_text(order.0),
                 reference: transfers.get(&(event, order)).map(|it| it.reference.clone()).unwrap_or_default(),

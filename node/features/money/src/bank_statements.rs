@@ -123,7 +123,7 @@ async fn add_to_book(
         reading,
         other_debits,
         open,
-        unread_events,
+        unread_events: unread_events.iter().map(|id| id.0).collect(),
     })
 }
 

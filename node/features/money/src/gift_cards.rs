@@ -46,7 +46,7 @@ impl MoneyAdmin {
         let is_own = |id: &SaleId| self.node.event_entry(*id).is_ok_and(|it| it.organiser == organiser);
         Ok(GiftCardList {
             liability: liability.collect(),
-            selling_event_ids: page.sellers.iter().copied().filter(is_own).collect(),
+            selling_event_ids: page.sellers.iter().copied().filter(is_own).map(|id| id.0).collect(),
             next_page: page.cards.last().map(|it| it.number - 1).filter(|it| *it > 0),
             cards: page.cards.iter().map(|it| self.describe_gift_card(it)).collect(),
         })
@@ -172,7 +172,7 @@ impl MoneyAdmin {
                 EntryKind::Refund => "refund",
                 EntryKind::Import => "import",
             },
-            event_id: event,
+            event_id: event.0,
             event_name: self.node.event_entry(event).map(|it| it.name).unwrap_or_default(),
             order_id: (order.0 != 0).then(|| id_text(order.0)),
             credited: entry.credited,

@@ -56,7 +56,7 @@ fn listed(Record { document, refers_to, .. }: Record, customer: Person) -> Liste
         is_advance: matches!(document.source, Source::Advance { .. }),
         issued_on: format!("{}-{:02}-{:02}", day / 10_000, day / 100 % 100, day % 100),
         kept_until: kept_until(&document),
-        event_id: document.event,
+        event_id: document.event.0,
         event: heading.event_name.clone(),
         order_id: id_text(document.order.0),
         customer: customer.name,

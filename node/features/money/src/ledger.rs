@@ -148,7 +148,7 @@ impl MoneyAdmin {
             let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
             let zone = self.node.zone(event_id);
             Ok(Settlement {
-                event_id,
+                event_id: event_id.0,
                 organiser: event.organiser_at(end_ms - 1).into(),
                 time_zone: Some(past.map_or(zone.name(), |it| it.zone.as_str()).into()),
                 from: from_ms.map(time_text),

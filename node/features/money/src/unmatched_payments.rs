@@ -149,7 +149,7 @@ impl MoneyAdmin {
         self.store_unmatched(PaymentId { event: event_id.0, order }, updates).await?;
         // No sale applied a command, so there is no revision or log index to report.
         Ok(Applied {
-            event_id,
+            event_id: event_id.0,
             revision: 0,
             log_index: 0,
             idempotency_key: String::new(),
@@ -216,7 +216,7 @@ fn row(event_id: SaleId, order: u128, charges: &[(&UnmatchedId, &UnmatchedPaymen
         ..Charge::default()
     });
     Payment {
-        event_id: Some(event_id),
+        event_id: Some(event_id.0),
         order_id: id_text(order),
         state: "unknown".to_owned(),
         provider,

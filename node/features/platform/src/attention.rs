@@ -63,7 +63,7 @@ impl PlatformAdmin {
                     let issue = Matter {
                         what: kind,
                         count,
-                        event_id,
+                        event_id: event_id.0,
                         name: event.name.clone(),
                         starts_at: self.node.view(&event).starts_at_local,
                     };

@@ -91,7 +91,7 @@ impl PlatformAdmin {
         let caller = &call.caller;
         let _permit = self.node.report_permit(caller)?;
         let map = self.node.map();
-        if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
+        if let (Some(event_id), Some(organiser)) = (query.event_id.map(SaleId), &caller.organiser) {
             self.node.check_event_owner(event_id, organiser)?;
         }
         let visible_events = caller.organiser.as_ref().map(|_| {

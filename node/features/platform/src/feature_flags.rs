@@ -52,7 +52,7 @@ impl PlatformAdmin {
                 percent: f64::from(put.buckets) / 100.0,
                 value: put.value,
                 channels: put.channels.clone(),
-                event_ids: put.sale_ids.iter().map(|id| SaleId(*id)).collect(),
+                event_ids: put.sale_ids.clone(),
                 tolerance: put.tolerance,
                 returned: rollback,
                 on: window.map(|[_, on]| on),
@@ -91,8 +91,8 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
         return Err(Problem::new(Reason::Conflict, reason).permanent());
     }
     let mut events = request.event_ids.iter().flatten();
-    if let Some(event) = events.find(|event| !map.sales.contains_key(&event.0)) {
-        return Err(Problem::unknown_event(*event));
+    if let Some(event) = events.find(|event| !map.sales.contains_key(*event)) {
+        return Err(Problem::unknown_event(SaleId(*event)));
     }
     let is_used = |channel: &u16| map.partners.values().any(|it| it.channel == *channel);
     if let Some(channel) = request.channels.iter().flatten().find(|it| !is_used(it)) {

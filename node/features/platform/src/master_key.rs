@@ -18,7 +18,7 @@ use onsale_api::master_key::{MasterKey, NodeKey, key_name};
 use onsale_api::operations::platform::master_key::{GetMasterKey, RevokeLinks, StartKeyRotation};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::node::MapFailure;
-use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::IdempotencyKey;
 use onsale_domain::command::Service;
 use onsale_engine::master_key::{envelope_keys, status, status_of, stored_secrets};
 use onsale_engine::privacy::MasterKeys;
@@ -67,7 +67,7 @@ fn describe(node_id: u64, status: Option<GetKeyStatusResponse>, key_ids: &[u64])
         state: state.into(),
         new_key_id: new_key.map(key_name),
         remaining: status.remaining,
-        unread_events: status.unread_event_ids.into_iter().map(SaleId).collect(),
+        unread_events: status.unread_event_ids,
         file_error: Some(status.file_error).filter(|reason| !reason.is_empty()),
     }
 }

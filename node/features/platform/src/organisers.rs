@@ -28,7 +28,7 @@ impl PlatformAdmin {
                 (_, None) => "active",
             };
             OrganiserActor {
-                actor_id: SaleId(entry.sale_id),
+                actor_id: entry.sale_id,
                 organiser: entry.organiser.clone(),
                 group_id: entry.group,
                 state: state.into(),

@@ -50,7 +50,7 @@ impl PlatformAdmin {
                 let event_id = SaleId(event.sale_id);
                 match self.unsafe_event_settings(event_id).await {
                     Ok(settings) => found.settings.extend(settings),
-                    Err(_) => found.events_elsewhere.push(event_id),
+                    Err(_) => found.events_elsewhere.push(event_id.0),
                 }
             }
         }

@@ -61,7 +61,7 @@ impl PlatformAdmin {
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
             return Err(Problem::bad_request(reason).into());
         }
-        let sales = request.lose_events.iter().map(|it| it.0).collect();
+        let sales = request.lose_events.into_iter().collect();
         let loss = AcceptedLoss { since_ms: 0, sales, is_primary_off: true };
         let lost = request.lost_nodes.into_iter().collect();
         self.finish_takeover(self.node.parts.cluster.recover(&lost, &loss).await).await

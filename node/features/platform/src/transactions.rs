@@ -41,7 +41,7 @@ impl PlatformAdmin {
                 list.discrepancies.extend(found.discrepancies);
                 list.keep_oldest();
             } else {
-                list.unreachable_actors.insert(actor);
+                list.unreachable_actors.insert(actor.0);
             }
         }
         if !call.is_forwarded && !list.unreachable_actors.is_empty() {
@@ -86,7 +86,7 @@ impl PlatformAdmin {
     }
 
     async fn resolve_transactions(&self, _: &Call, StartResolver { query }: StartResolver) -> Answer<ResolverStarted> {
-        self.start_resolver(query.actor_id).await
+        self.start_resolver(query.actor_id.map(SaleId)).await
     }
 
     /// Starts the resolver in one actor, or in all. Their leaders carry it out.
@@ -96,7 +96,7 @@ impl PlatformAdmin {
             actors.retain(|actor| *actor == only);
             actors.first().ok_or_else(|| Problem::unknown_event(only))?;
         }
-        let mut result = ResolverStarted { actors: 0, unreachable_actors: actors.iter().copied().collect() };
+        let mut result = ResolverStarted { actors: 0, unreachable_actors: actors.iter().map(|id| id.0).collect() };
         let epoch = self.node.now_ms();
         let start = |id: SaleId| async move {
             let resolve = Service::Resolve { epoch, since_ms: 0 };
@@ -106,7 +106,7 @@ impl PlatformAdmin {
         let started: Vec<Option<SaleId>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
         for actor in started.into_iter().flatten() {
             result.actors += 1;
-            result.unreachable_actors.remove(&actor);
+            result.unreachable_actors.remove(&actor.0);
         }
         Ok(result)
     }

@@ -130,7 +130,7 @@ impl PlatformAdmin {
         };
         let changes = timeout_at(deadline, read).await.ok().flatten();
         AffectedEvent {
-            event_id,
+            event_id: event_id.0,
             name,
             examined: changes.is_some(),
             changes: changes.unwrap_or_else(|| effects::changes(level, level::HIGHEST, None)),

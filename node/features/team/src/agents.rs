@@ -73,7 +73,7 @@ impl TeamAdmin {
                 is_excluded: agent.is_excluded,
                 people: people.map(|key| self.member_view(key, Some(caller))).collect(),
                 series_ids: ids(true),
-                event_ids: ids(false).into_iter().map(SaleId).collect(),
+                event_ids: ids(false),
             }
         };
         let agents = known_partners(&map, organiser).filter(|it| **it != counter).map(view).collect();

@@ -5,14 +5,13 @@
 use std::collections::BTreeMap;
 
 use onsale_core::check_in;
-use onsale_core::ids::SaleId;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Kit {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The cluster's time when the offline bundle was completed.
     pub made_at_ms: u64,
     /// The public key, as 32 bytes in base64.

@@ -20,7 +20,7 @@ impl CodeKeys {
     pub(crate) fn from_bundle(bundle: &Kit) -> Option<CodeKeys> {
         let key = |text: &str| STANDARD.decode(text).ok()?.try_into().ok();
         Some(CodeKeys {
-            event_id: bundle.event_id,
+            event_id: SaleId(bundle.event_id),
             public: VerifyingKey::from_bytes(&key(&bundle.public_key)?).ok()?,
             rotating: key(&bundle.rotating_key)?,
         })
@@ -29,7 +29,7 @@ impl CodeKeys {
     /// Returns an offline bundle that contains only the keys.
     pub fn to_bundle(&self) -> Kit {
         Kit {
-            event_id: self.event_id,
+            event_id: self.event_id.0,
             public_key: STANDARD.encode(self.public.as_bytes()),
             rotating_key: STANDARD.encode(self.rotating),
             ..Kit::default()

@@ -198,7 +198,7 @@ pub fn to_result(event_id: SaleId, key: IdempotencyKey, outcome: Outcome) -> Res
     match outcome {
         Outcome::Done { log_index, done } => Ok(Executed {
             applied: responses::Applied {
-                event_id,
+                event_id: event_id.0,
                 revision: done.revision.0,
                 log_index,
                 idempotency_key: id_text(key.0),

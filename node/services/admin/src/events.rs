@@ -121,7 +121,7 @@ impl LocalNode {
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {
             moving: moving.map(describe_move),
-            event_id: SaleId(sale.sale_id),
+            event_id: sale.sale_id,
             name: sale.name.clone(),
             venue: sale.venue.clone(),
             organiser: sale.organiser.clone(),
@@ -185,8 +185,8 @@ impl LocalNode {
             series_id,
             unfinished: sales
                 .iter()
-                .map(|sale| SaleId(sale.sale_id))
-                .filter(|id| self.require_set_up(*id).is_err())
+                .map(|sale| sale.sale_id)
+                .filter(|id| self.require_set_up(SaleId(*id)).is_err())
                 .collect(),
             events: sales.into_iter().map(|sale| self.view(sale)).collect(),
         })

@@ -18,7 +18,7 @@ const PLACES_MAX: usize = 100;
 impl LocalNode {
     pub fn with_places(&self, Executed { applied, seats }: Executed) -> BoxFuture<'_, responses::Applied> {
         Box::pin(async move {
-            let sale = applied.event_id;
+            let sale = SaleId(applied.event_id);
             responses::Applied { places: truncate(self.places(sale, seats.as_slice()).await), ..applied }
         })
     }

@@ -1,6 +1,5 @@
 //! An organiser's agents, and the partners that may sell an event.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +26,7 @@ pub struct AgentView {
     /// The series to which it is invited. An event that is in none yet stands for its future series.
     pub series_ids: Vec<u64>,
     /// The single events to which it is invited.
-    pub event_ids: Vec<SaleId>,
+    pub event_ids: Vec<u64>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]

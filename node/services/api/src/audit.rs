@@ -2,7 +2,6 @@
 
 pub mod line;
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +25,7 @@ pub struct Query {
     pub route: Option<String>,
     /// Only records of this event. A deleted event can still be found by its ID.
     #[arg(long = "event", value_name = "EVENT")]
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     /// Only changes made by users, or only ledger postings.
     #[arg(long, value_enum)]
     pub kind: Option<Kind>,

@@ -1,6 +1,5 @@
 //! JSON types for an organiser's customers.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +14,7 @@ pub struct CustomerQuery {
     /// Defaults to all that the key may see.
     pub organiser: Option<String>,
     /// The event of `order_id`.
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     /// Finds the customer of this order.
     pub order_id: Option<String>,
     /// Lists only the customers with the tag of this name. It cannot be combined with a search.
@@ -102,7 +101,7 @@ pub struct CustomerItem {
     /// `waiting_list`, `queue` or `reminder`.
     pub kind: &'static str,
     pub at: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub event: String,
     /// The event's start, with the venue's UTC offset.
     pub starts_at: Option<String>,

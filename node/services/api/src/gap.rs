@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use onsale_core::ids::SaleId;
 use serde::{Deserialize, Serialize};
 
 use crate::requests::Reinstate;
@@ -23,7 +22,7 @@ pub struct Gap {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Recorded {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The IDs of the lines that the restore wrote. If the operator deletes a line, its changes are not reapplied.
     pub ids: BTreeSet<String>,
     /// See `reapply::Recording::encode`.
@@ -43,7 +42,7 @@ pub struct Channel {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// Set if the line can only be reinstated from a recording. Contains the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<String>,

@@ -1,6 +1,5 @@
 //! An organiser's gift cards. Amounts are minor units.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +31,7 @@ pub struct GiftCardList {
     /// The balances of all cards, including blocked ones.
     pub liability: Vec<GiftCardLiability>,
     /// The events whose tickets are gift cards.
-    pub selling_event_ids: Vec<SaleId>,
+    pub selling_event_ids: Vec<u64>,
     /// Up to 50, newest first.
     pub cards: Vec<GiftCard>,
     pub next_page: Option<u32>,
@@ -71,7 +70,7 @@ pub struct GiftCard {
 pub struct GiftCardEntry {
     /// `sale`, `refund` or `import` if it issued the card, or else `payment`.
     pub kind: &'static str,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub event_name: String,
     pub order_id: Option<String>,
     pub credited: i64,

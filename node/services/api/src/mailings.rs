@@ -1,6 +1,5 @@
 //! JSON types for mailings: messages to buyers, reminders and campaigns.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +17,7 @@ pub struct NewMailing {
 #[derive(Default, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MailingAudience {
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     /// Includes all dates of the event's series.
     pub whole_series: bool,
     /// Leaves out the tickets whose time is over.
@@ -84,7 +83,7 @@ pub struct MailingQuery {
     /// Defaults to the event's, or the key's.
     pub organiser: Option<String>,
     /// Selects the mailings to this event's buyers.
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     /// The `next_page` of the previous response.
     pub page: Option<u32>,
 }

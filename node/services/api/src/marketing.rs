@@ -1,6 +1,5 @@
 //! JSON types for customers' tags and their consent to marketing.
 
-use onsale_core::ids::SaleId;
 use onsale_domain::customers::tags::Tag;
 use onsale_units::message;
 use schemars::JsonSchema;
@@ -24,7 +23,7 @@ pub struct SaveTag {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TagRule {
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     pub series_id: Option<u64>,
     /// The name of a product or a section.
     pub product: String,
@@ -97,7 +96,7 @@ pub struct ConsentRecord {
     pub language: String,
     /// The origin of the shop's URL.
     pub shop: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
     /// When the order with the ticked box was placed.
     pub requested_at: String,

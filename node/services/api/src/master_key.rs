@@ -1,6 +1,5 @@
 //! The state of the master key on each node, and the request that rotates it.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +26,7 @@ pub struct NodeKey {
     /// The entries of personal data and the stored secrets that are not under the current key yet.
     pub remaining: u64,
     /// The events that the node cannot read, for example because they are frozen.
-    pub unread_events: Vec<SaleId>,
+    pub unread_events: Vec<u64>,
     /// Why the node cannot read its key file.
     pub file_error: Option<String>,
 }

@@ -29,7 +29,7 @@ pub struct MembershipTerms {
     pub tickets_per_event: u16,
     /// The events that a card enters without a ticket.
     #[serde(default)]
-    pub entry_events: Vec<SaleId>,
+    pub entry_events: Vec<u64>,
     /// A card enters all of the organiser's events.
     #[serde(default)]
     pub enters_all: bool,
@@ -44,7 +44,7 @@ pub struct MembershipPlans {
 
 #[derive(Serialize, JsonSchema)]
 pub struct MembershipPlan {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     pub organiser: String,
     pub test_mode: bool,
@@ -72,7 +72,7 @@ pub struct MemberList {
 #[derive(Default, Serialize, JsonSchema)]
 pub struct MemberCard {
     /// The plan's event.
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub plan: String,
     pub order_id: String,
     /// The card's position in its order, from 1.
@@ -161,7 +161,7 @@ impl MembershipTerms {
             term,
             tickets_per_event: self.tickets_per_event,
             needs_place: self.needs_place.unwrap_or(needs_place),
-            entry: (!self.enters_all).then(|| self.entry_events.into_iter().collect()),
+            entry: (!self.enters_all).then(|| self.entry_events.into_iter().map(SaleId).collect()),
             offsets: zone.offsets_from(now_ms as i64, OFFSET_CHANGES),
         })
     }
@@ -179,7 +179,7 @@ impl From<&Plan> for MembershipTerms {
             valid_from: period.map(|it| day_text(it.first)),
             valid_until: period.map(|it| day_text(it.last)),
             tickets_per_event: plan.tickets_per_event,
-            entry_events: plan.entry.iter().flatten().copied().collect(),
+            entry_events: plan.entry.iter().flatten().map(|id| id.0).collect(),
             enters_all: plan.entry.is_none(),
             needs_place: Some(plan.needs_place),
         }

@@ -1,6 +1,5 @@
 //! JSON types for pairing a phone as a ticket scanner. Types that hold a secret do not implement `Debug`.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +16,7 @@ pub struct CreatePairing {
     /// A label for the phone, of at most 64 bytes.
     pub name: String,
     /// The IDs of 1 to 200 events of one organiser.
-    pub events: Vec<SaleId>,
+    pub events: Vec<u64>,
     /// At most 20 doors at which the phone may scan. Without any, it may scan at every door.
     #[serde(default)]
     pub doors: Vec<String>,
@@ -33,7 +32,7 @@ pub struct Pairing {
     /// Revoke this key to end the pairing.
     pub key_id: String,
     pub name: String,
-    pub events: Vec<SaleId>,
+    pub events: Vec<u64>,
     pub doors: Vec<String>,
     pub until: String,
     /// waiting or paired.

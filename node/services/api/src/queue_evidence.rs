@@ -1,6 +1,5 @@
 //! The file with which anyone can recompute a waiting room's order. `onsale_audit::waiting_room` signs and verifies it.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +19,7 @@ pub struct Evidence {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "EvidenceContent")]
 pub struct Content {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub commitment: String,
     /// The root hash of all visitors who joined before the lobby closed.
     pub lobby_root: String,

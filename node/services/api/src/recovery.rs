@@ -1,6 +1,5 @@
 //! The progress and the report of the last restore, recovery or forced takeover.
 
-use onsale_core::ids::SaleId;
 use onsale_log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -64,7 +63,7 @@ pub enum RecoveryStep {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryNote {
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     pub text: String,
 }
 
@@ -102,10 +101,7 @@ impl RecoveryReport {
         let (mut decisions, mut notes) = (Vec::new(), Vec::new());
         for note in &record.notes {
             let list = if note.needs_action { &mut decisions } else { &mut notes };
-            list.push(RecoveryNote {
-                event_id: (note.sale_id > 0).then_some(SaleId(note.sale_id)),
-                text: note.text.clone(),
-            });
+            list.push(RecoveryNote { event_id: (note.sale_id > 0).then_some(note.sale_id), text: note.text.clone() });
         }
         RecoveryReport {
             kind: record.kind().into(),

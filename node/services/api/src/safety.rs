@@ -1,6 +1,5 @@
 //! The list of unsafe settings. Each comes with the one request or change of configuration that makes it safe.
 
-use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +10,7 @@ use serde_json::Value;
 pub struct UnsafeSettings {
     pub settings: Vec<UnsafeSetting>,
     /// The events that this node cannot read. Ask for the settings of each.
-    pub events_elsewhere: Vec<SaleId>,
+    pub events_elsewhere: Vec<u64>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -19,7 +18,7 @@ pub struct UnsafeSetting {
     /// A stable name, such as `all_partners`.
     pub kind: String,
     /// Null unless the setting is an event's.
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     /// The event, key or organiser that has the setting. It is empty for the installation.
     pub subject: String,
     /// The harm that the setting allows.

@@ -5,7 +5,6 @@ pub mod details;
 pub mod edits;
 mod repetition;
 
-use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -60,7 +59,7 @@ pub struct CopyEvent {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CopiedEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub warnings: Vec<Message>,
 }
 
@@ -82,7 +81,7 @@ pub enum SeriesState {
 pub struct PerformanceFilter {
     /// Only these event IDs.
     #[arg(long, value_name = "ID", value_delimiter = ',')]
-    pub events: Option<Vec<SaleId>>,
+    pub events: Option<Vec<u64>>,
     /// Only performances on or after this date.
     #[arg(long, value_name = "DATE")]
     pub from: Option<String>,
@@ -104,7 +103,7 @@ pub struct Series {
     /// The performances, earliest first.
     pub events: Vec<EventEntry>,
     /// The IDs of those whose creation was interrupted. Repeat the request that created them.
-    pub unfinished: Vec<SaleId>,
+    pub unfinished: Vec<u64>,
 }
 
 /// What a request did to each performance.
@@ -120,7 +119,7 @@ pub struct SeriesResult {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct PerformanceResult {
     /// Null if the event has not been created.
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
     pub outcome: PerformanceOutcome,
@@ -154,7 +153,7 @@ impl PerformanceFilter {
     /// Returns the selected performances. Selecting none is an error, because it is most likely a mistake.
     pub fn select(&self, mut events: Vec<EventEntry>, zone: &Zone) -> Result<Vec<EventEntry>, Problem> {
         if let Some(ids) = &self.events {
-            let is_unknown = |id: &&SaleId| !events.iter().any(|event| event.event_id == **id);
+            let is_unknown = |id: &&u64| !events.iter().any(|event| event.event_id == **id);
             if let Some(id) = ids.iter().find(is_unknown) {
                 return invalid(format!("events: event {id} is not a performance of this series"));
             }

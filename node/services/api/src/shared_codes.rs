@@ -1,6 +1,5 @@
 //! Requests and responses for promo codes whose limits span several events.
 
-use onsale_core::ids::SaleId;
 use onsale_core::promo_codes::TargetKind;
 use onsale_core::promo_codes::shared::Terms;
 use onsale_prices::Currency;
@@ -94,12 +93,12 @@ pub struct SharedOffer {
     /// The events whose price lists have the offer, or that have used it.
     pub events: Vec<SharedOfferUse>,
     /// The events that have not confirmed the latest change. The codes may be refused until they do.
-    pub waiting_for: Vec<SaleId>,
+    pub waiting_for: Vec<u64>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct SharedOfferUse {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub used: i64,
     pub discount: i64,
 }

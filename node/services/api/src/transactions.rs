@@ -28,13 +28,13 @@ pub struct TransactionList {
     /// The oldest 500, oldest first.
     pub discrepancies: Vec<DiscrepancyView>,
     /// The events and organisers that could not be read, so their work is not listed.
-    pub unreachable_actors: BTreeSet<SaleId>,
+    pub unreachable_actors: BTreeSet<u64>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct PendingWork {
     /// The ID of the event or organiser that waits.
-    pub actor_id: SaleId,
+    pub actor_id: u64,
     /// message, transaction, legacy (begun before log level 4) or reinstatement.
     pub kind: String,
     /// The kind of work, such as `exchange`.
@@ -42,7 +42,7 @@ pub struct PendingWork {
     /// waiting, prepared, aborted, committed or reversed.
     pub state: String,
     /// The actors that it waits for. 0 is the cluster's directory of events.
-    pub peers: Vec<SaleId>,
+    pub peers: Vec<u64>,
     pub orders: Vec<AffectedOrder>,
     /// The seconds since its latest step, if that time is recorded.
     pub age_s: Option<u64>,
@@ -55,13 +55,13 @@ pub struct PendingWork {
 pub struct DiscrepancyView {
     pub discrepancy_id: String,
     /// The ID of the event or organiser that reports it.
-    pub actor_id: SaleId,
+    pub actor_id: u64,
     /// The kind of work, such as `exchange`.
     pub subject: String,
     /// What became of that actor's part: redone, lost, compensated, kept or overspent. Later versions may add more.
     pub finding: String,
     /// The actor whose part is lost, if that is another one.
-    pub peer: Option<SaleId>,
+    pub peer: Option<u64>,
     pub orders: Vec<AffectedOrder>,
     pub age_s: u64,
     /// What happened, and what to do.
@@ -70,7 +70,7 @@ pub struct DiscrepancyView {
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct AffectedOrder {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
 }
 
@@ -78,7 +78,7 @@ pub struct AffectedOrder {
 #[serde(deny_unknown_fields)]
 pub struct ResolverQuery {
     /// The ID of one event or organiser. Defaults to all.
-    pub actor_id: Option<SaleId>,
+    pub actor_id: Option<u64>,
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -86,7 +86,7 @@ pub struct ResolverStarted {
     /// The number of actors in which the resolver has started.
     pub actors: usize,
     /// The events and organisers that did not answer in time.
-    pub unreachable_actors: BTreeSet<SaleId>,
+    pub unreachable_actors: BTreeSet<u64>,
 }
 
 impl TransactionList {
@@ -110,11 +110,11 @@ impl TransactionList {
 impl PendingWork {
     pub fn new(actor: SaleId, work: &Pending, now_ms: u64) -> PendingWork {
         PendingWork {
-            actor_id: actor,
+            actor_id: actor.0,
             kind: work.kind.name().into(),
             subject: work.subject.into(),
             state: work.state.into(),
-            peers: work.peers.to_vec(),
+            peers: work.peers.iter().map(|peer| peer.0).collect(),
             orders: AffectedOrder::list(&work.orders),
             age_s: work.since_ms.map(|ms| now_ms.saturating_sub(ms) / 1_000),
             count: work.count,
@@ -127,8 +127,8 @@ impl DiscrepancyView {
         let (finding, peer) = match found.finding {
             Finding::Redone => ("redone", None),
             Finding::Lost { .. } => ("lost", None),
-            Finding::Compensated { peer } => ("compensated", Some(peer)),
-            Finding::Kept { peer } => ("kept", Some(peer)),
+            Finding::Compensated { peer } => ("compensated", Some(peer.0)),
+            Finding::Kept { peer } => ("kept", Some(peer.0)),
             Finding::Overspent { .. } => ("overspent", None),
         };
         let result = describe_finding(actor, sale, found);
@@ -136,7 +136,7 @@ impl DiscrepancyView {
         let work = name_work(&found.subject, &orders);
         DiscrepancyView {
             discrepancy_id: format!("{actor}-{epoch}-{number}"),
-            actor_id: actor,
+            actor_id: actor.0,
             subject: found.subject.clone(),
             finding: finding.into(),
             peer,
@@ -253,7 +253,7 @@ fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Optio
 
 impl AffectedOrder {
     pub fn list(orders: &[(SaleId, OrderId)]) -> Vec<AffectedOrder> {
-        orders.iter().map(|(event, order)| AffectedOrder { event_id: *event, order_id: id_text(order.0) }).collect()
+        orders.iter().map(|(event, order)| AffectedOrder { event_id: event.0, order_id: id_text(order.0) }).collect()
     }
 }
 

@@ -211,7 +211,7 @@ fn change_line(caller: Byline, command: &str, subject: &str, outcome: &str) -> L
         subject: non_empty(&subject),
         outcome: outcome.to_owned(),
     };
-    Line { event_id: Some(caller.event_id).filter(|id| *id != 0).map(SaleId), change: Some(change), ..Line::default() }
+    Line { event_id: Some(caller.event_id).filter(|id| *id != 0), change: Some(change), ..Line::default() }
 }
 
 fn cluster_line(record: &AuditRecord) -> Line {
@@ -280,5 +280,5 @@ fn posting_line(event_id: SaleId, ledger: &Ledger, posting: &Posting) -> Line {
         order_id: (posting.order.0 != 0).then(|| id_text(posting.order.0)),
         legs: legs.collect(),
     };
-    Line { event_id: Some(event_id), money: Some(money), ..Line::default() }
+    Line { event_id: Some(event_id.0), money: Some(money), ..Line::default() }
 }

@@ -70,7 +70,7 @@ impl Search {
             return Err(format!("page_size: must be 1 to {PAGE_SIZE_MAX}"));
         }
         let is_bound = allowed.is_some();
-        let events = match (query.event_id, allowed) {
+        let events = match (query.event_id.map(SaleId), allowed) {
             (Some(id), Some(allowed)) => Some(allowed.into_iter().filter(|other| *other == id).collect()),
             (Some(id), None) => Some([id].into()),
             (None, allowed) => allowed,
@@ -147,7 +147,7 @@ impl Search {
             if summary.is_some_and(|summary| self.wants(&summary) && !is_of_deleted_event(&summary))
                 && let Some(line) = logs[log].line(index)
                 // Hide records from before the event came to the caller's organiser. `None` always passes.
-                && line.event_id.and_then(|id| self.arrivals_ms.get(&id)) <= Some(&key.0)
+                && line.event_id.and_then(|id| self.arrivals_ms.get(&SaleId(id))) <= Some(&key.0)
             {
                 lines.push(self.redact(line));
             }

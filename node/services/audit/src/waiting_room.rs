@@ -19,7 +19,7 @@ use serde::Serialize;
 /// A summary of a file that passed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub key_id: String,
     pub visitors: usize,
     pub lobby: u64,
@@ -63,7 +63,7 @@ fn describe(mismatch: &Mismatch) -> String {
 /// Returns the contents of the evidence file.
 pub fn sign(event_id: SaleId, evidence: &shuffle::Evidence, entries: &[EvidenceEntry], key: &PassKey) -> Vec<u8> {
     let content = Content {
-        event_id,
+        event_id: event_id.0,
         commitment: hex(&evidence.commitment),
         lobby_root: hex(&evidence.lobby_root),
         lobby_len: evidence.lobby_len,

@@ -275,7 +275,7 @@ impl CarriedOver {
 
     /// Returns whether the event that is being prepared has a recording.
     fn has_recording(&self, event: SaleId) -> bool {
-        self.recordings.last().is_some_and(|it| it.event_id == event)
+        self.recordings.last().is_some_and(|it| it.event_id == event.0)
     }
 
     /// Notes the changes that an event loses, under a heading with its name and date.
@@ -346,7 +346,7 @@ impl CarriedOver {
                 later_orders::prepare_for_seasons(state, &recording, orders, &placed_ms);
             }
             self.recordings.push(Recorded {
-                event_id: event,
+                event_id: event.0,
                 ids: lines.iter().map(Line::id).collect(),
                 recording: recording.encode()?,
             });

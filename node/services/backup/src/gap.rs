@@ -49,7 +49,7 @@ pub(crate) fn between(event_id: SaleId, base: Option<&Sale>, last: &Sale, facts:
             change.trip = vec![from.as_str().into(), to.as_str().into()];
         }
         confirmed.insert(order.hold);
-        lines.push(Line { event_id, by_hand: manual_reason.map(str::to_owned), request: change });
+        lines.push(Line { event_id: event_id.0, by_hand: manual_reason.map(str::to_owned), request: change });
     }
     // Tickets that were transferred to another person after the restore point. A transfer reissues the ticket's code.
     for reissue in last.image().state().ticket_codes.reissued.iter() {
@@ -61,7 +61,7 @@ pub(crate) fn between(event_id: SaleId, base: Option<&Sale>, last: &Sale, facts:
         {
             let place = u32::from(reissue.ticket.place) + 1;
             lines.push(Line {
-                event_id,
+                event_id: event_id.0,
                 by_hand: Some(format!(
                     "its ticket {place} was transferred: the new code is valid, but the original buyer can read it"
                 )),
@@ -74,7 +74,7 @@ pub(crate) fn between(event_id: SaleId, base: Option<&Sale>, last: &Sale, facts:
     let alive = base.into_iter().flat_map(Sale::holds);
     let alive = alive.filter(|hold| hold.deadline_ms > now_ms && !confirmed.contains(&hold.id));
     let released = alive.filter(|hold| last.hold(hold.id).is_none());
-    lines.extend(released.map(|hold| Line { event_id, by_hand: None, request: hold_release(last, hold) }));
+    lines.extend(released.map(|hold| Line { event_id: event_id.0, by_hand: None, request: hold_release(last, hold) }));
     lines
 }
 

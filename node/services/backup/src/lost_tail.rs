@@ -123,7 +123,7 @@ impl LostTail {
             let recording = base.and_then(|base| Recording::new(base.export(), last.export()));
             if let Some(recording) = recording.filter(Recording::has_changes) {
                 let ids = event_lines.iter().map(Line::id).collect();
-                recordings.push(Recorded { event_id: id, ids, recording: recording.encode()? });
+                recordings.push(Recorded { event_id: id.0, ids, recording: recording.encode()? });
             }
             lines.extend(event_lines);
         }

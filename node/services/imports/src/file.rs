@@ -155,7 +155,7 @@ impl File {
             self.report.add_file_error(message!("import.need_performance"));
         }
         self.report.performances = Vec::from_iter(self.performances.iter().map(|event| ImportPerformance {
-            event_id: event.event_id,
+            event_id: event.event_id.0,
             name: event.name.clone(),
             starts_at_local: event.starts_at.map(|start| start.to_string()),
             is_selected: self.selected.contains(&event.event_id),

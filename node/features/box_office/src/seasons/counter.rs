@@ -188,7 +188,8 @@ fn read_cart(
 
 /// Adds up the holds, after checking that they have the same places.
 async fn read_holds(node: &LocalNode, ids: &[SaleId], hold: HoldId) -> Answer<SeasonCart> {
-    let mut cart = SeasonCart { hold_id: id_text(hold.0), event_ids: ids.to_vec(), ..SeasonCart::default() };
+    let event_ids = ids.iter().map(|id| id.0).collect();
+    let mut cart = SeasonCart { hold_id: id_text(hold.0), event_ids, ..SeasonCart::default() };
     for &id in ids {
         let part = node.event_query(id, GetPart { id: hold.0 }).await?;
         let plan = seat_names(node, id).await?;
@@ -220,7 +221,7 @@ async fn release(
     let (own, mut released) = (node.event_entry(event_id)?, Vec::new());
     for id in event_ids(node, event_id, &own.details.season)? {
         let result = node.command_as(seller(caller), id, key, Command::ReleaseHold { hold }).await;
-        released.extend(result.is_ok().then_some(id));
+        released.extend(result.is_ok().then_some(id.0));
     }
     Ok(ReleasedSeason { event_ids: released })
 }

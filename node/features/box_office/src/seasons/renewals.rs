@@ -219,7 +219,7 @@ fn report_on(holders: &[Holder]) -> RenewalReport {
     let offered = || holders.iter().filter(|it| !it.offer.places.is_empty());
     let unavailable = holders.iter().flat_map(|holder| {
         holder.unavailable.iter().map(|place| UnavailableSeat {
-            event_id: holder.event_id,
+            event_id: holder.event_id.0,
             order_id: id_text(holder.offer.order.0),
             place: place.clone(),
         })

@@ -94,15 +94,16 @@ impl EventAdmin {
     pub(crate) async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
         let entry = &mut source.summary.entry;
         if let Some(series_id) = entry.series_id {
-            let mut details = SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
-            if entry.venue != details.venue && !self.fits_venue(entry.event_id, series_id, &details.venue).await? {
+            let event_id = SaleId(entry.event_id);
+            let mut details = SharedDetails::from_values(&self.series_details(event_id).await?.values);
+            if entry.venue != details.venue && !self.fits_venue(event_id, series_id, &details.venue).await? {
                 details.venue.clone_from(&entry.venue);
                 details.address = entry.address.clone().unwrap_or_default();
-                details.city = self.read_listing(entry.event_id)?.city;
+                details.city = self.read_listing(event_id)?.city;
                 source.warnings.push(message!("setup.hall", entry.venue));
             }
             let access = source.listing.as_deref().and_then(DraftAccess::of);
-            source.listing = Some(Arc::new(requests::listing(entry.event_id, details.to_listing(), access)?));
+            source.listing = Some(Arc::new(requests::listing(event_id, details.to_listing(), access)?));
             (entry.name, entry.venue, entry.address) = (details.name, details.venue, Some(details.address));
         }
         Ok(())
@@ -127,7 +128,7 @@ impl EventAdmin {
     /// Makes the source's single-use codes count across its series. Call this before adding dates.
     pub(crate) async fn share_source_codes(&self, source: &mut SourceEvent) -> Answer<()> {
         if let Some(prices) = &source.price_list {
-            let warnings = self.share_single_use_codes(source.summary.entry.event_id, &prices.list);
+            let warnings = self.share_single_use_codes(SaleId(source.summary.entry.event_id), &prices.list);
             source.warnings.extend(warnings.await?);
         }
         Ok(())
@@ -316,7 +317,7 @@ impl EventAdmin {
     pub(crate) fn rule_start_ms(&self, original: &SourceEvent) -> i64 {
         let (map, event_id) = (self.node.map(), original.summary.entry.event_id);
         let has_others = map.series_members(original.series_id).count() > 1;
-        let own = map.series_members(original.series_id).find(|member| member.sale_id == event_id.0);
+        let own = map.series_members(original.series_id).find(|member| member.sale_id == event_id);
         own.filter(|_| has_others).map_or(original.starts_at_ms, |member| member.planned_start_ms)
     }
 
@@ -352,7 +353,7 @@ impl EventAdmin {
         if let Some(existing) = self.find_performance(caller, series_id, start_ms)? {
             return Ok(existing);
         }
-        let first = original.summary.entry.event_id.0;
+        let first = original.summary.entry.event_id;
         // The original becomes the first member of a new series.
         if self.node.map().series_of(first).is_none() {
             let member = PutSeriesMember {

@@ -104,7 +104,7 @@ impl EventAdmin {
         let dates = self.performances_of(&self.organiser_of(event_id)?, series);
         let overrides = dates.into_iter().filter_map(|event_id| {
             let fields = Vec::from_iter(differences(&self.values_of(event_id).ok()?, &values));
-            (!fields.is_empty()).then_some(DateOverride { event_id, fields })
+            (!fields.is_empty()).then_some(DateOverride { event_id: event_id.0, fields })
         });
         Ok(SeriesDescription {
             series_id: series,
@@ -123,7 +123,7 @@ impl EventAdmin {
         let organiser = self.organiser_of(event_id)?;
         let mut change = self.empty_change(&organiser, old.series);
         for DateOverride { event_id, fields } in &request.reset {
-            if !change.dates.contains(event_id) {
+            if !change.dates.contains(&SaleId(*event_id)) {
                 let reason = format!("reset: event {event_id} is not a performance of this series");
                 return Err(Problem::bad_request(reason).into());
             }
@@ -181,7 +181,7 @@ impl EventAdmin {
     ) -> Answer<(Option<PutListing>, Option<ChangeEvent>)> {
         let (entry, own) = (self.node.event_entry(event_id)?, self.values_of(event_id)?);
         let since_in_map = self.node.map().series.get(&event_id.0).map_or(0, |it| it.details_version);
-        let resets = request.reset.iter().filter(|it| it.event_id == event_id);
+        let resets = request.reset.iter().filter(|it| it.event_id == event_id.0);
         let mut reset = BTreeSet::from_iter(resets.flat_map(|it| &it.fields).map(String::as_str));
         let (is_move, venue) = (details.moved_version > since, get(&own, "venue"));
         // The address and city of another venue go with it.

@@ -52,18 +52,18 @@ impl EventAdmin {
         } else {
             key
         };
-        let id = hash_key(serde_json::to_vec(&(key.0, event_id, &task)).map_err(internal)?);
+        let id = hash_key(serde_json::to_vec(&(key.0, event_id.0, &task)).map_err(internal)?);
         let request = Request {
             seat_labels: self.seat_labels(event_id, &task).await?,
             task,
-            written_for: (event_id, self.node.performance(event_id)?.starts_at_ms),
+            written_for: (event_id.0, self.node.performance(event_id)?.starts_at_ms),
             roles: caller.role.iter().map(|it| it.name().to_owned()).collect(),
             organiser: caller.organiser.as_deref().map(str::to_owned),
             author: self.node.principal().map(|it| it.to_vec()),
             requester: Requester::deferred(&self.node),
         };
         let encoded = Arc::new(serde_json::to_vec(&request).map_err(internal)?);
-        let selected = BTreeSet::from_iter(events.iter().map(|it| it.event_id));
+        let selected = BTreeSet::from_iter(events.iter().map(|it| SaleId(it.event_id)));
         // There are several only if an operator has handed a performance over.
         let organisers = BTreeSet::from_iter(events.iter().map(|it| it.organiser.clone()));
         let mut reports = Reports::new();
@@ -101,12 +101,13 @@ impl EventAdmin {
             }
         }
         let rows = events.into_iter().map(|event| {
+            let id = SaleId(event.event_id);
             // `Some(None)` means no report yet, and `None` that the performance is still being created.
-            let result = match reports.get(&event.event_id) {
+            let result = match reports.get(&id) {
                 Some(Some(report)) => read_report(report),
                 Some(None) if last_report_at.elapsed() < SILENCE_MAX => PerformanceResult::default(),
                 Some(None) => failed(Problem::new(Reason::UnknownOutcome, onsale_units::message!("setup.unreached"))),
-                None => failed(creation_unfinished(event.event_id)),
+                None => failed(creation_unfinished(id)),
             };
             PerformanceResult { event_id: Some(event.event_id), starts_at: event.starts_at_local, ..result }
         });

@@ -46,7 +46,7 @@ pub(super) struct Request {
     #[serde(default)]
     pub seat_labels: SeatLabels,
     /// The event in the path, and its start at the time.
-    pub written_for: (SaleId, Option<i64>),
+    pub written_for: (u64, Option<i64>),
     /// The caller's roles, organiser and audit record.
     pub roles: Vec<String>,
     pub organiser: Option<String>,
@@ -201,7 +201,7 @@ impl EventAdmin {
             Some((Request { task: SeriesTask::Change(mut change), written_for: (id, starts_at_ms), .. }, _)) => {
                 // An update that was stored before an upgrade may have former keys.
                 change.policy = change.policy.as_deref().map(convert_text);
-                let written_for = Performance { starts_at_ms, ..self.node.performance(id).unwrap_or_default() };
+                let written_for = Performance { starts_at_ms, ..self.node.performance(SaleId(id)).unwrap_or_default() };
                 let key = self.attempt_key()?;
                 return Box::pin(self.apply_change(&caller, event_id, key, &written_for, &change)).await;
             }

@@ -8,7 +8,6 @@ use futures::future::{BoxFuture, join_all};
 use onsale_api::call::Caller;
 use onsale_api::responses::Matter;
 use onsale_auth::role::Right;
-use onsale_core::ids::SaleId;
 use onsale_domain::customers::mailings::ListPaused;
 use tokio::time::timeout;
 
@@ -44,7 +43,7 @@ impl MessageAdmin {
                 let issue = issues.entry((kind, event.sale_id)).or_insert_with(|| Matter {
                     what: kind,
                     count: 0,
-                    event_id: SaleId(event.sale_id),
+                    event_id: event.sale_id,
                     name: event.name.clone(),
                     starts_at: self.node.view(event).starts_at_local,
                 });

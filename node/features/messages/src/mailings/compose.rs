@@ -55,7 +55,7 @@ impl<'a> Composer<'a> {
             source: format!("/v1/mailings/{}", id_text(self.content.id)),
             at_ms: self.node.now_ms(),
             data: match to.visit {
-                Some((event, _)) => json!({ "name": to.person.name, "event_id": event }),
+                Some((event, _)) => json!({ "name": to.person.name, "event_id": event.0 }),
                 None => json!({ "name": to.person.name, "unsubscribe_url": to.unsubscribe_url }),
             },
             notice: Some(self.notice(to)),

@@ -5,6 +5,7 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::mailings::{MailingAudience, MailingText, NewMailing};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
+use onsale_core::ids::SaleId;
 use onsale_domain::customers::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
 use onsale_engine::profile::Profile;
 use onsale_units::message;
@@ -27,8 +28,8 @@ impl MessageAdmin {
         id: u128,
     ) -> Answer<(String, Content)> {
         let wanted = request.audience;
-        let organiser = self.mailing_owner(caller, wanted.organiser.clone(), wanted.event_id)?;
-        let zone = self.mailing_zone(&organiser, wanted.event_id);
+        let organiser = self.mailing_owner(caller, wanted.organiser.clone(), wanted.event_id.map(SaleId))?;
+        let zone = self.mailing_zone(&organiser, wanted.event_id.map(SaleId));
         let names = if wanted.subscribers { &NAMES[..2] } else { &NAMES[..] };
         let texts = texts(request.texts, names)?;
         let send_at_ms = match given(&request.send_at) {
@@ -47,7 +48,7 @@ impl MessageAdmin {
             is_upcoming: wanted.upcoming_only,
             ..Filter::default()
         };
-        match (wanted.event_id, wanted.subscribers, given(&wanted.tag)) {
+        match (wanted.event_id.map(SaleId), wanted.subscribers, given(&wanted.tag)) {
             (None, true, name) if filter == Filter::default() && !wanted.whole_series => {
                 let tag = match name {
                     Some(name) => Some((self.customers.marketing_tag(organiser, name).await?, name.to_owned())),

@@ -10,7 +10,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{PaymentComparison, PaymentComparisons, ProviderFinding, ProviderFindingKind as Kind};
 use onsale_api::text::{id_text, time_text};
 use onsale_api::timestamp;
-use onsale_core::ids::SaleId;
 use onsale_log::v1 as pb;
 use onsale_map::level::PROVIDER_COMPARISONS;
 
@@ -122,7 +121,7 @@ pub(super) fn show_finding(account: &str, finding: &pb::ProviderFinding) -> Prov
             Stored::UnknownStatus | Stored::Unspecified => Kind::UnknownStatus,
             Stored::UnassignedRefund => Kind::UnassignedRefund,
         },
-        event_id: payment.map(|it| SaleId(it.event)),
+        event_id: payment.map(|it| it.event),
         order_id: payment.map(|it| id_text(it.order)),
         charge: finding.charge.clone(),
         amount: finding.amount,

@@ -141,7 +141,7 @@ fn owed_transfers(sale: &Sale) -> impl Iterator<Item = (&Payment, Money)> {
 /// Lists the refunds by bank transfer, including those for which another event has the payment.
 fn transfer_rows(sale: &Sale, event_id: SaleId, order: Option<u128>) -> Vec<TransferRefund> {
     let row = |event_id: SaleId, order: u128, money: Money, reference: &str| TransferRefund {
-        event_id,
+        event_id: event_id.0,
         order_id: id_text(order),
         amount: money.amount,
         currency: money.currency().into(),

@@ -53,7 +53,7 @@ impl MoneyAdmin {
         &self,
         call: &Call,
         account: &PutPaymentAccount,
-    ) -> Result<(Vec<AccountUsage>, Vec<SaleId>), Problem> {
+    ) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
         let map = self.node.map();
         let events: Vec<_> = map
             .sales

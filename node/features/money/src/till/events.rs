@@ -24,7 +24,7 @@ pub(crate) fn till_event(node: &LocalNode, event_id: SaleId) -> Result<TillEvent
     let entry = node.event_entry(event_id)?;
     let start_ms = entry.starts_at_ms;
     Ok(TillEvent {
-        event_id,
+        event_id: event_id.0,
         name: entry.name,
         starts_at_local: (start_ms != 0).then(|| node.zone(event_id).format_time(start_ms)),
         test_mode: entry.test_mode,

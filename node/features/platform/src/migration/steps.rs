@@ -116,7 +116,7 @@ impl PlatformAdmin {
         };
         let examined = found.is_some();
         let changes = found.unwrap_or_else(|| effects::changes(from_level, level::SERVED, None));
-        AffectedEvent { event_id, name, examined, changes }
+        AffectedEvent { event_id: event_id.0, name, examined, changes }
     }
 
     async fn run_jobs(&self) {
@@ -196,7 +196,7 @@ impl Migration {
 fn log_changes(event: &AffectedEvent) {
     let changes = event.changes.iter().map(|it| it.description.as_str());
     tracing::info!(
-        event = event.event_id.0,
+        event = event.event_id,
         name = event.name,
         examined = event.examined,
         changes = Vec::from_iter(changes).join(" "),

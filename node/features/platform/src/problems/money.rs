@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use onsale_core::ids::SaleId;
 use onsale_core::orders::Payment;
 use onsale_domain::Sale;
 use onsale_engine::providers::comparison::{unread_accounts, unsettled_differences};
@@ -62,13 +61,13 @@ impl MoneyProblems {
         let mut stopped_refunds = Vec::new();
         for (id, (stop, has_unmatched)) in results.into_iter().flatten() {
             stopped_refunds.extend(stop.map(|cause| format!("#{id} {cause}")));
-            unmatched.extend(has_unmatched.then_some(id));
+            unmatched.extend(has_unmatched.then_some(id.0));
         }
         unmatched.dedup();
         MoneyProblems {
             scanned: Some(Instant::now()),
             stopped_refunds,
-            unmatched: unmatched.iter().map(SaleId::to_string).collect(),
+            unmatched: unmatched.iter().map(u64::to_string).collect(),
         }
     }
 }

@@ -67,7 +67,7 @@ impl PlatformAdmin {
         let (subject, path) = (self.node.performance(event_id)?.label(), format!("/v1/events/{event_id}"));
         let mut found = Vec::new();
         let mut add = |kind: &str, risk, remedy, fix| {
-            found.push(UnsafeSetting { event_id: Some(event_id), fix, ..setting(kind, &subject, risk, remedy) });
+            found.push(UnsafeSetting { event_id: Some(event_id.0), fix, ..setting(kind, &subject, risk, remedy) });
         };
         let request =
             |method: &str, tail: &str, body: Value| Some(SafetyFix::new(method, format!("{path}{tail}"), body));

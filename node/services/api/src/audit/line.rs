@@ -6,7 +6,6 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use onsale_core::ids::SaleId;
 use onsale_core::waiting_room::merkle::{Hash, leaf_hash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,7 +25,7 @@ pub struct Line {
     /// The timestamp of the log entry.
     pub at: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub change: Option<Change>,
     #[serde(skip_serializing_if = "Option::is_none")]

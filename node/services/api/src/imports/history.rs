@@ -1,6 +1,5 @@
 //! The list of an event's imports, as the API shows it.
 
-use onsale_core::ids::SaleId;
 use onsale_domain::administration::import::Record;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -24,7 +23,7 @@ pub struct PastImport {
     import_id: String,
     imported_at: String,
     /// All events that it has changed.
-    event_ids: Vec<SaleId>,
+    event_ids: Vec<u64>,
     /// Tickets or membership cards.
     tickets: u32,
     /// Vouchers or gift cards.
@@ -41,7 +40,7 @@ impl PastImport {
         PastImport {
             import_id: id_text(record.id),
             imported_at: timestamp::format(record.at_ms as i64),
-            event_ids: record.events.to_vec(),
+            event_ids: record.events.iter().map(|id| id.0).collect(),
             tickets: record.tickets,
             undo_note: (is_membership_plan && record.tickets > 0 && record.redated.is_none()).then_some(DATES_STAY),
             vouchers: record.vouchers.len(),

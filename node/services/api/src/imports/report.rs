@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use onsale_core::ids::SaleId;
 use onsale_sheets::mapping::Proposal;
 use onsale_sheets::{Row, Table};
 use onsale_units::{Message, message};
@@ -77,7 +76,7 @@ pub struct ImportField {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ImportPerformance {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// The start by the venue's clocks, without an offset.
     pub starts_at_local: Option<String>,

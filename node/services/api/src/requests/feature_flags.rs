@@ -1,6 +1,5 @@
 //! The request that enables a feature flag for a share of the buyers. The API and the log call a flag a *release*.
 
-use onsale_core::ids::SaleId;
 use onsale_log::v1::PutRelease;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,7 +29,7 @@ pub struct SetRelease {
     pub channels: Option<Vec<u16>>,
     /// Limits the flag to these events. Empty means all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub event_ids: Option<Vec<SaleId>>,
+    pub event_ids: Option<Vec<u64>>,
     /// How many percentage points worse its buyers' requests may perform before the flag is rolled back. Defaults to 5
     /// for a new flag. 100 disables rollback.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -71,7 +70,7 @@ impl SetRelease {
             put.channels = channels.iter().copied().map(u32::from).collect();
         }
         if let Some(event_ids) = &self.event_ids {
-            put.sale_ids = event_ids.iter().map(|id| id.0).collect();
+            put.sale_ids = event_ids.clone();
         }
         check(&put, behaviour)?;
         let rollback_reason = std::mem::take(&mut put.returned);

@@ -2,7 +2,6 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use onsale_core::ids::SaleId;
 use onsale_map::AcceptedLoss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,7 +85,7 @@ pub struct TakeOver {
     pub lose_since: Option<String>,
     /// Events whose complete loss is accepted, including their earlier orders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lose_events: Vec<SaleId>,
+    pub lose_events: Vec<u64>,
     /// Failed nodes of the standby site that a forced takeover also leaves out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<u64>,
@@ -108,7 +107,7 @@ impl TakeOver {
         let Some(since_ms) = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok()) else {
             return invalid("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z");
         };
-        let sales = self.lose_events.iter().map(|id| id.0).collect();
+        let sales = self.lose_events.iter().copied().collect();
         Ok(Some(AcceptedLoss { since_ms, sales, is_primary_off: self.primary_is_off }))
     }
 }
@@ -163,5 +162,5 @@ pub struct Recover {
     pub accept_data_loss: bool,
     /// Events that were being moved, created or deleted, and whose loss is accepted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lose_events: Vec<SaleId>,
+    pub lose_events: Vec<u64>,
 }

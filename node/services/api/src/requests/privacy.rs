@@ -62,7 +62,7 @@ pub struct SubjectQuery {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubjectOrder {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
 }
 
@@ -115,7 +115,9 @@ impl SubjectQuery {
         ];
         let present = criteria.into_iter().filter_map(|(name, value, field)| Some((name, value.as_ref()?, field)));
         match (&present.collect::<Vec<_>>()[..], &self.entry, &self.order) {
-            ([], None, Some(order)) => Ok(Criterion::Order(order.event_id, OrderId(id("order_id", &order.order_id)?))),
+            ([], None, Some(order)) => {
+                Ok(Criterion::Order(SaleId(order.event_id), OrderId(id("order_id", &order.order_id)?)))
+            }
             ([], Some(entry), None) => {
                 Criterion::entry(entry).ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3"))
             }

@@ -41,7 +41,7 @@ pub struct OrderQuery {
     /// addresses and phone numbers require personal:read.
     #[serde(default)]
     q: String,
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     state: Option<ListedState>,
     partner: Option<u32>,
     /// Only orders placed at or after this time.

@@ -11,7 +11,7 @@ use crate::problem::Problem;
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchQuery {
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     pub partner: Option<u32>,
     pub buyer: Option<String>,
     pub state: Option<String>,
@@ -32,7 +32,7 @@ impl SearchQuery {
         let page_size = super::page_size(self.page_size)?;
         let buyer = self.buyer.map(|text| parse_partner_key("buyer", &text));
         Ok(Search {
-            event: self.event,
+            event: self.event.map(SaleId),
             partner: self.partner,
             buyer: buyer.transpose()?,
             state: self.state,

@@ -3,7 +3,6 @@
 //! The OpenAPI document fixes their names. A *case* is an order with its after-sale history, a *belief* is a replica's
 //! state, and *post* means notifications.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -11,7 +10,7 @@ use serde::Serialize;
 #[derive(Serialize, JsonSchema)]
 pub struct Belief {
     pub node_id: u64,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub phase: String,
     pub leads_in_term: Option<u64>,
     pub revision: u64,

@@ -2,7 +2,6 @@
 //!
 //! The API calls such an issue a *matter*.
 
-use onsale_core::ids::SaleId;
 use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -25,7 +24,7 @@ pub struct CataloguePage {
 /// An event with statistics that can be up to two seconds old.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CatalogueEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     pub venue: String,
     pub organiser: String,
@@ -92,7 +91,7 @@ pub struct Matter {
     /// campaigns_paused.
     pub what: &'static str,
     pub count: u64,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,
@@ -110,7 +109,7 @@ impl From<pb::Event> for CatalogueEvent {
                 pb::EventPhase::Paused => "paused",
                 pb::EventPhase::Closed => "closed",
             },
-            event_id: SaleId(event.event_id),
+            event_id: event.event_id,
             name: event.name,
             venue: event.venue,
             organiser: event.organiser,

@@ -1,6 +1,5 @@
 //! Money that is owed to buyers, and that no payment provider pays out. Amounts are in minor units.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -42,7 +41,7 @@ pub struct Debt {
 #[derive(Serialize, JsonSchema)]
 pub struct TransferRefund {
     /// The event that has the payment, which lists the refund too. Record it there.
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The order in that event.
     pub order_id: String,
     pub amount: i64,

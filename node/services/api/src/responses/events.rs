@@ -1,6 +1,5 @@
 //! Events and the results of commands.
 
-use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,7 +15,7 @@ fn is_zero(count: &u32) -> bool {
 /// An event's entry in the cluster map.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventEntry {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     pub venue: String,
     pub organiser: String,
@@ -138,7 +137,7 @@ pub struct SeatCounts {
 /// The result of a successful command on an event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Applied {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub revision: u64,
     pub log_index: u64,
     /// The idempotency key of the command. Use it for retries.

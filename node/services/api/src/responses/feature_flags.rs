@@ -1,6 +1,5 @@
 //! Responses that list feature flags and their request counts. The API calls a flag a *release*.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +22,7 @@ pub struct ReleaseView {
     pub value: u32,
     /// The channels that the flag applies to. Empty means all.
     pub channels: Vec<u32>,
-    pub event_ids: Vec<SaleId>,
+    pub event_ids: Vec<u64>,
     pub tolerance: u32,
     /// Why the flag was rolled back.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,5 @@
 //! Responses for sales forecasts, the price proposals based on them, and recommendations of similar events.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +14,7 @@ pub struct Band<T> {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Forecast {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// small, middle or large.
     pub size: String,
     pub phase: String,
@@ -39,7 +38,7 @@ pub struct Forecast {
 /// A price proposal for an operator to approve or decline. It changes no prices.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceProposal {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// Absent when nothing is proposed.
     pub proposal_id: Option<String>,
     pub why: String,
@@ -58,7 +57,7 @@ pub struct PriceSuggestion {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceDecision {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub proposal_id: String,
     pub approved: bool,
     /// The ID of the operator's key.
@@ -68,7 +67,7 @@ pub struct PriceDecision {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RecommendationList {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The recommendations, best first.
     pub recommendations: Vec<Recommended>,
     /// The number of orders analysed from this node's index.
@@ -80,7 +79,7 @@ pub struct RecommendationList {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Recommended {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// The start time, with the venue's UTC offset.
     pub starts_at: Option<String>,

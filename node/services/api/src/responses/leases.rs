@@ -1,6 +1,5 @@
 //! Leases, which are seats that a box office can sell offline.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -8,7 +7,7 @@ use super::after_sale::CaseTicket;
 
 #[derive(Serialize, JsonSchema)]
 pub struct Leased {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The event's name and its start in the venue's time.
     pub event: String,
     pub lease_id: String,

@@ -1,6 +1,5 @@
 //! Responses about moving an event from one Raft group to another.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventMoved")]
 pub struct Moved {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// Equal to `to_group` if the event was there already.
     pub from_group: u32,
     pub to_group: u32,

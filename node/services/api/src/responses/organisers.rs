@@ -1,6 +1,5 @@
 //! Responses about the actors that hold organisers' state.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +11,7 @@ pub struct OrganiserActorList {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OrganiserActor {
-    pub actor_id: SaleId,
+    pub actor_id: u64,
     /// Empty for the platform's own staff and for events without an organiser.
     pub organiser: String,
     pub group_id: u32,

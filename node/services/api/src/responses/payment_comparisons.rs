@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use onsale_core::ids::SaleId;
 use onsale_prices::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -54,7 +53,7 @@ pub struct ProviderFinding {
     pub account: String,
     pub kind: ProviderFindingKind,
     /// Null if the provider does not name the payment.
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     pub order_id: Option<String>,
     /// The provider's ID for the charge.
     pub charge: String,

@@ -1,6 +1,5 @@
 //! Pending payments, pending refunds and unmatched funds.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +25,7 @@ pub struct Payments {
 pub struct Payment {
     /// Present when the list covers several events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     pub order_id: String,
     /// awaiting, paid, over, or unknown if the order or event does not exist.
     pub state: String,

@@ -1,13 +1,12 @@
 //! Responses with an event's price list and its revenue.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A price list of an event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Prices {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The version, starting at 1.
     pub version: u32,
     pub currency: String,
@@ -24,7 +23,7 @@ pub struct Prices {
 /// The revenue from an event's paid orders. Amounts are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Earnings {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub currency: String,
     /// The currency's decimal places. With 2, the amount 1234 means 12.34.
     pub decimals: u8,

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -35,14 +34,14 @@ pub struct PersonalEntries {
     /// The events in which names stored by version 0.2 were only compared as typed, because the event is archived or
     /// the search ran out of time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub incomplete_events: Vec<SaleId>,
+    pub incomplete_events: Vec<u64>,
 }
 
 /// The personal data that one request supplied.
 #[derive(Serialize, JsonSchema)]
 pub struct PersonalEntry {
     pub entry: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub partner_id: u32,
     pub purpose: String,
     /// The organiser's statement of purpose when the data was received.

@@ -1,6 +1,5 @@
 //! The paged results of searches for orders and holds.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +9,7 @@ use super::seats::Place;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderRow {
     pub order_id: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub hold_id: String,
     pub partner_id: u32,
     pub channel: u16,
@@ -31,7 +30,7 @@ pub struct OrderRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldRow {
     pub hold_id: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub partner_id: u32,
     pub channel: u16,
     pub buyer: String,

@@ -2,7 +2,6 @@
 //!
 //! *House seats* are blocked seats that the box office may still sell. A *purpose* is the reason for blocking.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +10,7 @@ use crate::requests::Span;
 /// The blocked seats of an event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Blocked {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The total number of blocked seats.
     pub seats: u64,
     /// The number of seats blocked without a reason.
@@ -52,7 +51,7 @@ pub struct Place {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Layout {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     pub width: f64,
     pub height: f64,
@@ -132,7 +131,7 @@ fn is_false(value: &bool) -> bool {
 /// The state of every seat at one revision.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Seats {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub revision: u64,
     pub applied_index: u64,
     pub sections: Vec<SectionSeats>,

@@ -1,6 +1,5 @@
 //! An event's settlement, which says who owes whom for a period. Amounts are in minor units.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -8,7 +7,7 @@ use super::DebtTotal;
 
 #[derive(Serialize, JsonSchema)]
 pub struct Settlement {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub organiser: String,
     /// The time zone that applies at the end of the period.
     pub time_zone: Option<String>,

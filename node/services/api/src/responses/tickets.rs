@@ -1,6 +1,5 @@
 //! Responses for verifying ticket codes.
 
-use onsale_core::ids::SaleId;
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,7 +27,7 @@ pub struct TicketCheck {
 /// The public key that scanners use to verify an event's ticket codes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScannerKey {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// The PEM text in base64, as scanners expect it.
     pub public_key: String,
 }

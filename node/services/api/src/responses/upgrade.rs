@@ -1,6 +1,5 @@
 //! Responses with the progress of a cluster upgrade, and its effect on events.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -75,7 +74,7 @@ impl Upgrade {
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AffectedEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// False if the sale is frozen or no replica responded in time. `changes` then has every change that may apply.
     pub examined: bool,

@@ -2,7 +2,6 @@
 //!
 //! The API calls a waiting room a *queue*.
 
-use onsale_core::ids::SaleId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +10,7 @@ use crate::requests::QueueLane;
 /// An event's waiting room, as reported by its leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Queue {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// gathering, awaits_beacon or open.
     pub phase: String,
     pub paused: bool,

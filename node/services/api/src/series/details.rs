@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use onsale_core::ids::SaleId;
 use onsale_domain::administration::series::Values;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -34,7 +33,7 @@ pub struct SeriesDescription {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DateOverride {
-    pub event_id: SaleId,
+    pub event_id: u64,
     /// name, venue, address, kind, city or media; or title, description or names with a language, as in `title.en`.
     pub fields: Vec<String>,
 }

@@ -20,7 +20,7 @@ pub struct EditSeries {
 #[serde(deny_unknown_fields)]
 pub struct SeriesEdit {
     /// The IDs of the performances. Defaults to all.
-    pub events: Option<Vec<SaleId>>,
+    pub events: Option<Vec<u64>>,
     #[schemars(with = "EventEdit")]
     pub edit: Value,
 }
@@ -46,7 +46,7 @@ pub enum EventEdit {
 
 impl EditSeries {
     pub fn of(&self, event_id: SaleId) -> Vec<&SeriesEdit> {
-        let applies = |it: &&SeriesEdit| it.events.as_ref().is_none_or(|ids| ids.contains(&event_id));
+        let applies = |it: &&SeriesEdit| it.events.as_ref().is_none_or(|ids| ids.contains(&event_id.0));
         self.edits.iter().filter(applies).collect()
     }
 }

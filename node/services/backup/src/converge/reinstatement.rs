@@ -33,7 +33,7 @@ pub(crate) fn run(restore: &mut RestoreState, report: &mut CarriedOver) -> anyho
         for recorded in &report.recordings {
             let (count, conflict) = merge(&mut events, recorded, &mut refused)?;
             report.reinstated += count;
-            conflicts.extend(conflict.map(|it| (recorded.event_id, it)));
+            conflicts.extend(conflict.map(|it| (SaleId(recorded.event_id), it)));
         }
         if refused.len() == refused_before {
             break (events, conflicts);
@@ -77,7 +77,7 @@ fn merge(
     recorded: &Recorded,
     refused: &mut Refused,
 ) -> anyhow::Result<(usize, Option<String>)> {
-    let (event, recording) = (recorded.event_id, Recording::decode(&recorded.recording)?);
+    let (event, recording) = (SaleId(recorded.event_id), Recording::decode(&recorded.recording)?);
     let skipped = BTreeSet::from_iter(refused.iter().filter(|(_, by)| **by != event).map(|(id, _)| *id));
     let dependent = skipped.iter().map(|id| id_text(*id)).find(|id| recorded.ids.contains(id));
     let Some(sale) = events.get_mut(event)? else {

@@ -39,7 +39,7 @@ impl Job<'_> {
             problem.in_the_way.insert("copy_id".into(), event_id.to_string());
         }
         set_up?;
-        Ok(CopiedEvent { event_id, warnings: source.warnings })
+        Ok(CopiedEvent { event_id: event_id.0, warnings: source.warnings })
     }
 
     pub(super) async fn add_performances(self, rule: Repetition, inherits: bool) -> Answer<SeriesResult> {
@@ -58,12 +58,12 @@ impl Job<'_> {
                 PerformanceResult { starts_at: Some(original.zone.local(start_ms).to_string()), ..Default::default() };
             match admin.find_performance(&self.call.caller, original.series_id, start_ms) {
                 _ if start_ms == original.starts_at_ms => {
-                    (row.event_id, row.outcome) = (Some(self.event_id), Unchanged)
+                    (row.event_id, row.outcome) = (Some(self.event_id.0), Unchanged)
                 }
                 // A complete performance exists for this date. Note if it has been rescheduled since (0 means no date).
                 Ok(Some(member)) if member.creation_key.is_empty() => {
                     let event_id = SaleId(member.sale_id);
-                    (row.event_id, row.outcome) = (Some(event_id), Unchanged);
+                    (row.event_id, row.outcome) = (Some(event_id.0), Unchanged);
                     let moved = admin.created_event_start_ms(event_id).filter(|at_ms| ![0, start_ms].contains(at_ms));
                     row.notes.extend(
                         moved.map(|at_ms| format!("it has moved to {}", original.zone.format_time(at_ms)).into()),
@@ -101,21 +101,21 @@ impl Job<'_> {
         original: &SourceEvent,
         start_ms: i64,
         fixed_sale_dates: bool,
-        created_event_id: &mut Option<SaleId>,
+        created_event_id: &mut Option<u64>,
     ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         let admin = self.admin;
         let member = admin.plan_performance(&self.call.caller, original, start_ms, self.admin.make_key()?).await?;
         let event_id = SaleId(member.sale_id);
         // Without a creation key, the copy is already complete.
         let Ok(key) = <[u8; 16]>::try_from(&member.creation_key[..]) else {
-            *created_event_id = Some(event_id);
+            *created_event_id = Some(event_id.0);
             return Ok((Unchanged, Vec::new()));
         };
         if admin.created_event_start_ms(event_id).is_none() {
             let key = IdempotencyKey(u128::from_be_bytes(key));
             self.create_event(original, start_ms, key).await?;
         }
-        *created_event_id = Some(event_id);
+        *created_event_id = Some(event_id.0);
         // A new key, so that a retry does not replay an earlier rejection.
         let set_up = self.set_up(original, event_id, start_ms, fixed_sale_dates, self.admin.make_key()?);
         let notes = set_up.boxed().await?;

@@ -56,7 +56,7 @@ pub struct CounterExchange {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OtherEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub hold_id: String,
     /// The cart's total in minor units.
     pub total: i64,
@@ -65,6 +65,6 @@ pub struct OtherEvent {
 /// The new order.
 #[derive(Serialize, JsonSchema)]
 pub struct Exchanged {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
 }

@@ -80,7 +80,7 @@ pub struct OrderContact {
     /// Whether the event sends email.
     pub is_sending: bool,
     /// The events of a season ticket. Its first event lists all of them, and the others list only the first.
-    pub season_event_ids: Vec<SaleId>,
+    pub season_event_ids: Vec<u64>,
 }
 
 /// In a request, a missing field stays as it is, and an empty one is removed.
@@ -126,7 +126,7 @@ pub struct TicketMedium {
 #[serde(deny_unknown_fields)]
 pub struct OpenOrderSearch {
     /// Defaults to all events that have a replica on this node.
-    pub event: Option<SaleId>,
+    pub event: Option<u64>,
     /// An order ID, a part of a transfer's reference or, with access to personal data, a name, email address or phone
     /// number.
     pub q: Option<String>,
@@ -140,7 +140,7 @@ pub struct OpenOrders {
 
 #[derive(Serialize, JsonSchema)]
 pub struct OpenOrder {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub event: String,
     pub order_id: String,
     /// Masked for a caller without access to personal data, as is `email`.
@@ -282,7 +282,7 @@ pub enum Kind {
 
 #[derive(Serialize, JsonSchema)]
 pub struct RelatedOrder {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
 }
 
@@ -294,6 +294,6 @@ impl Step {
 
 impl RelatedOrder {
     pub fn new(event_id: SaleId, order: OrderId) -> RelatedOrder {
-        RelatedOrder { event_id, order_id: id_text(order.0) }
+        RelatedOrder { event_id: event_id.0, order_id: id_text(order.0) }
     }
 }

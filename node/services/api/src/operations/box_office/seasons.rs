@@ -84,7 +84,7 @@ pub struct SeasonEvent {
 
 #[derive(Serialize, JsonSchema)]
 pub struct Date {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     pub starts_at: Option<String>,
 }
@@ -121,7 +121,7 @@ pub struct SeasonOrderPart {
 pub struct OrderRenewal {
     /// The new season, and one of its events.
     pub season: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub until: String,
     pub renewal_code: String,
     pub is_renewed: bool,
@@ -148,7 +148,7 @@ pub struct SeasonHold {
 #[derive(Default, Serialize, JsonSchema)]
 pub struct SeasonCart {
     pub hold_id: String,
-    pub event_ids: Vec<SaleId>,
+    pub event_ids: Vec<u64>,
     pub places: Vec<String>,
     /// The price for all events, in minor units.
     pub total: i64,
@@ -161,7 +161,7 @@ pub struct SeasonCart {
 #[derive(Serialize, JsonSchema)]
 pub struct ReleasedSeason {
     /// The events in which the hold was released.
-    pub event_ids: Vec<SaleId>,
+    pub event_ids: Vec<u64>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -190,7 +190,7 @@ pub struct RenewalReport {
 #[derive(Serialize, JsonSchema)]
 pub struct UnavailableSeat {
     /// The old order.
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub order_id: String,
     pub place: String,
 }

@@ -140,7 +140,7 @@ pub struct StatementResult {
     /// The file's bookings that are on the list of open bookings.
     pub open: u32,
     /// The events that did not answer. Upload the file again to pay their orders.
-    pub unread_events: Vec<SaleId>,
+    pub unread_events: Vec<u64>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -233,7 +233,7 @@ pub struct BankBooking {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct BookingOrder {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub event_name: String,
     pub order_id: String,
     pub reference: String,
@@ -248,7 +248,7 @@ pub struct BookingDecision {
     /// Defaults to the key's organiser, or the only one.
     pub organiser: Option<String>,
     /// With `order_id`, the order to count it for or against. Defaults to the suggested one.
-    pub event_id: Option<SaleId>,
+    pub event_id: Option<u64>,
     pub order_id: Option<String>,
     /// Minor units, without a sign, to count only a part. The rest stays open.
     pub amount: Option<i64>,

@@ -122,7 +122,7 @@ pub struct ListedInvoice {
     /// The date at the venue.
     pub issued_on: String,
     pub kept_until: String,
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub event: String,
     pub order_id: String,
     /// The name and address are masked unless the caller may read personal data.

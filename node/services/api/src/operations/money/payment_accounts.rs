@@ -139,7 +139,7 @@ pub struct AccountRemoval {
     pub unfinished_payments: u64,
     /// Paid orders of events that are not archived.
     pub paid_orders: u64,
-    pub unavailable_events: Vec<SaleId>,
+    pub unavailable_events: Vec<u64>,
 }
 
 /// Creates or changes an account. What is omitted stays as it is.

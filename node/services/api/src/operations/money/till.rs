@@ -148,7 +148,7 @@ impl From<Method> for PaymentMethod {
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct TillEvent {
-    pub event_id: SaleId,
+    pub event_id: u64,
     pub name: String,
     /// The start, with the venue's UTC offset.
     pub starts_at_local: Option<String>,
@@ -259,8 +259,8 @@ impl TillReport {
     /// Returns the number of payments in each event. All of an unavailable event count once it is back.
     pub fn counted(&self) -> Vec<(SaleId, u32)> {
         let read = self.events.iter().chain(&self.not_counted);
-        let read = read.map(|it| (it.event.event_id, it.totals.iter().map(|total| total.count).sum::<u32>()));
-        read.chain(self.unavailable.iter().map(|it| (it.event_id, u32::MAX))).collect()
+        let read = read.map(|it| (SaleId(it.event.event_id), it.totals.iter().map(|total| total.count).sum::<u32>()));
+        read.chain(self.unavailable.iter().map(|it| (SaleId(it.event_id), u32::MAX))).collect()
     }
 }
 

@@ -55,7 +55,7 @@ fn paid_purchase_is_reinstated_even_if_its_payment_is_still_open() {
             assert_eq!(settle_restore_point(&mut restore).unwrap(), [""; 0]);
             let mut sales = unpack_all(restore.groups.values());
             for recorded in &report.recordings {
-                let id = recorded.event_id;
+                let id = SaleId(recorded.event_id);
                 let (merged, report) = Recording::decode(&recorded.recording)
                     .unwrap()
                     .merge(&sales[&id].export(), &Choices::default(), NOW_MS)
