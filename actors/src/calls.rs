@@ -15,6 +15,11 @@ pub trait AnswerReceiver: Send + Sync + 'static {
     /// Accepts packed answers (`onsale.channel.v1.SessionResponse.packed`), each with its call ID. The sale actor calls
     /// this, so it must not block. The sink bounds its queue by limiting the number of outstanding calls.
     fn answer(&self, packed: Bytes, count: u32);
+
+    /// Returns whether it is certain that nobody waits for the answers any more. Every call must still be answered.
+    fn is_abandoned(&self) -> bool {
+        false
+    }
 }
 
 /// Caller-assigned call IDs in their wire format, one little-endian `u32` each, so that a batch reaches the sale
@@ -107,6 +112,10 @@ impl AnswerReceiver for ReplySender {
             // The caller may have given up.
             let _ = sender.send(answer);
         }
+    }
+
+    fn is_abandoned(&self) -> bool {
+        lock(&self.0).as_ref().is_some_and(oneshot::Sender::is_closed)
     }
 }
 

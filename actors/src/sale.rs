@@ -7,6 +7,7 @@ mod active;
 mod actor;
 mod apply;
 mod archive;
+mod backlog;
 mod change_log;
 mod clock_offset;
 mod collect;

@@ -166,6 +166,7 @@ pub(crate) async fn spawn(
         time: SaleTime::new(now_ms),
         next_proposal: 1,
         waiting: Default::default(),
+        backlog: Default::default(),
         in_flight: InFlights::default(),
         group_commit: Default::default(),
         slow_commits: Some(0),

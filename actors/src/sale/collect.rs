@@ -108,12 +108,13 @@ impl Owner {
             && !self.context.peak_load.is_on()
     }
 
-    /// Counts slow commits to detect a distant quorum. One fast commit ends the count for this term: it shows that
-    /// later delays come from load, which small batches would make worse.
+    /// Records how long a commit took, and counts slow ones to detect a distant quorum. One fast commit ends the count
+    /// for this term: it shows that later delays come from load, which small batches would make worse.
     pub(super) fn record_commit_latency(&mut self, proposed_at_ms: u64) {
+        let took_ms = self.now_ms().saturating_sub(proposed_at_ms);
+        self.backlog.record_commit(took_ms);
         if let Some(commits) = self.slow_commits {
-            let is_slow = self.now_ms().saturating_sub(proposed_at_ms) >= SLOW_COMMIT_MS;
-            self.slow_commits = is_slow.then_some(commits.saturating_add(1));
+            self.slow_commits = (took_ms >= SLOW_COMMIT_MS).then_some(commits.saturating_add(1));
         }
     }
 
@@ -141,7 +142,7 @@ impl Owner {
         })
     }
 
-    /// Moves waiting calls into a batch until it is full, and fails those whose deadline has passed.
+    /// Moves waiting calls into a batch until it is full, and fails those that have waited too long.
     fn fill_batch(&mut self) -> Batch {
         let config = &self.context.config;
         let (commands_max, bytes_max) = (config.batch_commands, config.batch_bytes);
@@ -150,19 +151,22 @@ impl Owner {
         let waiting = self.waiting.iter().take(commands_max);
         let bytes: usize = waiting.map(|waiting| waiting.calls.records.len()).sum();
         batch.records.reserve(bytes.min(bytes_max));
-        while let Some(Waiting { calls, since, must_propose }) = self.waiting.pop_front() {
+        while let Some(Waiting { calls, arrived, must_propose }) = self.waiting.pop_front() {
             if calls.deadline <= now {
                 self.fail_queued(calls, FailureReason::DeadlinePassed);
                 continue;
             }
+            let Some(calls) = self.refuse_late(calls, arrived, now) else {
+                continue;
+            };
             let space = commands_max - batch.commands;
             if space == 0 || (batch.commands > 0 && batch.records.len() + calls.records.len() > bytes_max) {
-                self.waiting.push_front(Waiting { calls, since, must_propose });
+                self.waiting.push_front(Waiting { calls, arrived, must_propose });
                 break;
             }
             let calls = if calls.call_ids.len() > space {
                 let (front, rest) = split_calls(calls, space);
-                self.waiting.push_front(Waiting { calls: rest, since, must_propose });
+                self.waiting.push_front(Waiting { calls: rest, arrived, must_propose });
                 front
             } else {
                 calls
@@ -172,7 +176,9 @@ impl Owner {
                 if must_propose { Some(calls) } else { self.try_park(calls, batch.frees_seats, batch.seat_requests) };
             if let Some(calls) = calls {
                 self.leave_queue(calls.call_ids.len());
-                batch.since = batch.since.or(since);
+                if batch.since.is_none() && !must_propose && self.has_waiting_room() {
+                    batch.since = Some(arrived);
+                }
                 self.add(calls, &mut batch);
             }
         }

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::archive::ArchivedSale;
+use super::backlog::Backlog;
 use super::change_log::ChangeLog;
 use super::clock_offset::Activity;
 use super::feed_marks::FeedMarks;
@@ -105,6 +106,7 @@ pub(crate) struct Owner {
     pub(super) next_proposal: u64,
     /// Calls that are not yet proposed.
     pub(super) waiting: VecDeque<Waiting>,
+    pub(super) backlog: Backlog,
     pub(super) in_flight: InFlights,
     pub(super) group_commit: GroupCommit,
     /// Counts this term's slow commits, to detect distant replicas. One fast commit sets it to `None`.
@@ -132,8 +134,8 @@ pub(crate) struct Owner {
 
 pub(super) struct Waiting {
     pub calls: Calls,
-    /// When they arrived. Measured only for sales with a waiting room.
-    pub since: Option<Instant>,
+    /// When they joined the queue.
+    pub arrived: Instant,
     /// Set after an attempt to reject them without a log entry has failed. Another attempt could loop for as long as
     /// leadership cannot be confirmed.
     pub must_propose: bool,
@@ -194,6 +196,7 @@ impl Owner {
     pub(crate) fn finish_round(&mut self) {
         self.publish_changes();
         self.propose_when_due();
+        self.backlog.finish_round();
         self.start_refusal_barrier();
         self.schedule_tick();
         let sale_if_leader = self.term.and(self.live().ok());
@@ -216,11 +219,7 @@ impl Owner {
             {
                 calls.records = records.into();
             }
-            self.waiting.push_back(Waiting {
-                calls,
-                since: self.has_waiting_room().then(Instant::now),
-                must_propose: false,
-            });
+            self.waiting.push_back(Waiting { calls, arrived: self.backlog.arrival(), must_propose: false });
         }
     }
 
@@ -244,6 +243,7 @@ impl Owner {
         }
         self.term = term;
         self.slow_commits = Some(0);
+        self.backlog = Backlog::default();
         self.meter = LoadMeter::default();
         self.expiring = false;
         // Proposals of the old term are answered when their result arrives.

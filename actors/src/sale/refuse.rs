@@ -242,7 +242,7 @@ impl Owner {
     /// Queues parked calls to be proposed after all.
     fn return_to_log(&mut self, calls: Calls) {
         if self.term.is_some() {
-            self.waiting.push_front(Waiting { calls, since: None, must_propose: true });
+            self.waiting.push_front(Waiting { calls, arrived: self.backlog.arrival(), must_propose: true });
         } else {
             self.fail_queued(calls, FailureReason::NoLeader);
         }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::faults::Faults;
+use onsale_actors::sale::SaleHandle;
 use onsale_cluster::machine::Committed;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::payment_reference::PaymentReference;
@@ -370,6 +371,73 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
         let (_, answer) = late.next().await;
         assert_eq!(failure(&answer), Some(FailureReason::DeadlinePassed));
     }
+}
+
+/// Stops commits, and occupies the only proposal slot with this hold.
+async fn block_with_hold(node: &TestNode, sale: &SaleHandle, hold: u128) -> AnswerStream {
+    node.set_committing(false);
+    let answers = node.submit_one(sale, hold_one(hold));
+    while sale.summary().await.unwrap().in_flight == 0 {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    answers
+}
+
+/// Lets `ms` pass on both clocks once the sale has queued all calls, and then resumes commits.
+async fn commit_after(node: &TestNode, sale: &SaleHandle, ms: u64) {
+    sale.summary().await.unwrap();
+    node.clock.0.fetch_add(ms, Ordering::SeqCst);
+    tokio::time::advance(Duration::from_millis(ms)).await;
+    node.set_committing(true);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_calls_are_busy_if_late_or_abandoned_and_confirmations_go_first() {
+    let config = Config { in_flight: 1, batch_commands: 2, ..Config::default() };
+    let node = TestNode::start(config, Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    let record = |command| {
+        let mut record = Vec::new();
+        put_record(node.key(), command, &mut record);
+        record
+    };
+
+    // Behind a long queue, holds get only half of their time.
+    let mut first = block_with_hold(&node, &sale, 1).await;
+    let records = [hold_one(2), confirm(1), hold_one(3)].map(record).concat();
+    let mut mixed = node.submit(&sale, records, Duration::from_secs(5));
+    commit_after(&node, &sale, 3_000).await;
+    assert_done(&first.next().await.1);
+    for expected in [0, 2] {
+        let (call_id, answer) = mixed.next().await;
+        assert_eq!((call_id, failure(&answer)), (expected, Some(FailureReason::Busy)));
+    }
+    assert_done(&mixed.next().await.1);
+
+    // A short queue refuses nothing after one slow commit, except a hold that nobody waits for.
+    let mut first = block_with_hold(&node, &sale, 4).await;
+    let deadline = Instant::now() + Duration::from_secs(5);
+    let (abandoned, reply) = onsale_actors::calls::Calls::one(record(hold_one(5)).into(), deadline);
+    assert!(sale.submit(abandoned).is_ok());
+    drop(reply);
+    let mut patient = node.submit_one(&sale, hold_one(6));
+    commit_after(&node, &sale, 3_000).await;
+    assert_done(&first.next().await.1);
+    assert_done(&patient.next().await.1);
+    assert_eq!(sale.summary().await.unwrap().counts.held, 2);
+
+    // After three slow commits, a call without time for its own is refused instead of ending unknown.
+    for hold in [7, 8] {
+        let mut slow = block_with_hold(&node, &sale, hold).await;
+        commit_after(&node, &sale, 3_000).await;
+        assert_done(&slow.next().await.1);
+    }
+    let _slow = block_with_hold(&node, &sale, 9).await;
+    let mut late = node.submit_one(&sale, confirm(4));
+    commit_after(&node, &sale, 3_000).await;
+    assert_eq!(failure(&late.next().await.1), Some(FailureReason::Busy));
+    assert_eq!(sale.queued_commands(), 0);
+    assert_done(&node.execute(&sale, confirm(4)).await);
 }
 
 #[tokio::test]
