@@ -110,7 +110,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} is shedding load because checkouts are slow or refused"
+          summary: "{{ $labels.instance }} is shedding load because calls wait too long for CPU time"
           runbook_url: "{{ $externalURL }}/user/shedding.md"
       - alert: ShedByHand
         expr: max(onsale_shed_classes{by="hand"}) > 0

@@ -10,22 +10,18 @@ SOLD = 'sum(onsale_gateway_answered_calls_total{command="confirm",outcome="done"
 
 
 def checkouts_slow(drill: Drill) -> None:
-    """Delays fsyncs by 100 ms against a checkout limit of 80 ms, then sheds manually: ShedByPressure, ShedByHand."""
+    """Allows calls only 1 ms of waiting, which timers exceed, then sheds manually: ShedByPressure, ShedByHand."""
     drill.until(SOLD, lambda orders: orders > 0)
     drill.hush()
     for node in 1, 2, 3:
-        drill.set(node, shedding__automatic="true", shedding__slow_ms=80, shedding__calls_least=1)
+        drill.set(node, shedding__automatic="true", shedding__slow_ms=1, shedding__calls_least=1)
         drill.again(node)
-    for node in 1, 2, 3:
-        drill.slow_sync(node, 100)
     drill.resume()
     drill.until('max(onsale_shed_classes{by="pressure"})', lambda classes: classes > 0)
     drill.ctl("shed", "browsing", "--for", "30m")
     drill.until_burns("ShedByPressure", "ShedByHand")
     drill.ctl("top")
     drill.hush()
-    for node in 1, 2, 3:
-        drill.slow_sync(node, 0)
     drill.ctl("shed", "--off")
     drill.until_over("ShedByHand", "ShedByPressure")
 

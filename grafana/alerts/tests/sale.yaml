@@ -229,7 +229,7 @@ tests:
               instance: n1
               job: onsale
             exp_annotations:
-              summary: "n1 is shedding load because checkouts are slow or refused"
+              summary: "n1 is shedding load because calls wait too long for CPU time"
               runbook_url: /user/shedding.md
   - name: "ShedByHand: for half a minute, then for good"
     interval: 15s

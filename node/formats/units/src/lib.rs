@@ -1,5 +1,5 @@
-//! Parsers and helpers that several crates must agree on: currencies, durations, contact details, files and text
-//! matching.
+//! Parsers and helpers that several crates must agree on: currencies, durations, contact details, files, text matching
+//! and the limit under overload.
 
 pub mod calendar;
 pub mod color;
@@ -9,6 +9,7 @@ pub mod email;
 pub mod file;
 pub mod message;
 mod mutex;
+pub mod overload;
 pub mod phone;
 pub mod qr;
 pub mod slot;

@@ -264,6 +264,7 @@ impl Session {
             wait_ms = millis(limit.retry_after);
         }
         let mut additions = Additions::default();
+        let is_shedding = self.partners.shedder.is_shedding();
         for SessionCall { call_id, mut call } in calls {
             if let Some(command) = call.as_ref().and_then(as_command)
                 && self.partners.check_visible(&self.caller, command.event_id()).is_err()
@@ -271,7 +272,8 @@ impl Session {
                 self.splitter.refuse(call_id, FailureReason::UnknownEvent, 0);
                 continue;
             }
-            let class = call.as_ref().and_then(policy::class_of_nested);
+            // Reads are always counted.
+            let class = call.as_ref().and_then(policy::class_of_nested).filter(|class| is_shedding || class.is_read());
             if let Err(shed) = self.partners.shedder.admit(class) {
                 self.splitter.refuse(call_id, FailureReason::Busy, shed.retry_after_ms);
                 continue;

@@ -149,8 +149,7 @@ pub fn shed(shed: Shed) -> Status {
     let class = shed.class.name();
     let mut message = format!("calls of the class {class} are temporarily refused by load shedding");
     let mut metadata = vec![("shed", class)];
-    // The classes from `Holds` upwards include commands.
-    if shed.class >= onsale_api::shedding::Class::Holds {
+    if !shed.class.is_read() {
         message += NO_EFFECT;
         metadata.push(EARLIER_ATTEMPTS);
     }

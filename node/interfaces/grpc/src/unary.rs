@@ -90,6 +90,10 @@ impl AnswerReceiver for Collector {
             let _ = done.send(());
         }
     }
+
+    fn is_abandoned(&self) -> bool {
+        lock(&self.0).done.as_ref().is_some_and(oneshot::Sender::is_closed)
+    }
 }
 
 /// Submits `count` records, and returns their answers in order. A late answer becomes `Answer::Unknown`.

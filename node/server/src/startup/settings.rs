@@ -97,7 +97,6 @@ pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -
         faults: Faults::default(),
         gateway: gateway::Config {
             slow_call: Duration::from_millis(config.partner.slow_call_ms),
-            slow_checkout: Duration::from_millis(config.shedding.slow_ms),
             ..gateway::Config::default()
         },
         ..Settings::default()

@@ -33,6 +33,11 @@ impl Class {
         }
     }
 
+    /// Returns whether the class has no commands.
+    pub fn is_read(self) -> bool {
+        self < Class::Holds
+    }
+
     /// Returns how many classes are shed when this is the last of them.
     pub fn depth(self) -> u8 {
         self as u8 + 1

@@ -12,7 +12,6 @@
 
 mod batcher;
 mod channels;
-mod checkouts;
 mod commands;
 mod directory;
 mod flight;
@@ -28,12 +27,10 @@ use std::time::Duration;
 
 use onsale_actors::calls::{AnswerReceiver as _, CallIds, Calls};
 use onsale_core::ids::{ChannelId, SaleId};
-use onsale_domain::command::MetricCategory;
 use onsale_proto::channel::v1::FailureReason;
 
 pub use self::batcher::Batcher;
-pub use self::checkouts::Checkouts;
-use self::commands::{Commands, Tally};
+use self::commands::Tally;
 pub use self::directory::{Directory, PeerChannel, Route, boxed};
 use self::flight::InFlightBatch;
 pub use self::forwarding::Forwarding;
@@ -59,8 +56,6 @@ pub struct Config {
     pub busy_retry_ms: u32,
     /// A session's batch that takes longer than this is logged. Zero disables the log.
     pub slow_call: Duration,
-    /// A checkout that takes longer than this counts as slow in [`Checkouts`].
-    pub slow_checkout: Duration,
 }
 
 impl Default for Config {
@@ -72,7 +67,6 @@ impl Default for Config {
             link_batches_max: 4096,
             busy_retry_ms: 50,
             slow_call: Duration::ZERO,
-            slow_checkout: Duration::MAX,
         }
     }
 }
@@ -90,9 +84,9 @@ struct Inner {
     links: Links,
     in_flight: AtomicUsize,
     bytes_in_flight: AtomicUsize,
+    batches_in_flight: AtomicUsize,
     metrics: GatewayMetrics,
     slow: SlowBatches,
-    checkouts: checkouts::Counts,
     flags: FeatureFlags,
 }
 
@@ -108,9 +102,9 @@ impl Gateway {
                 links,
                 in_flight: AtomicUsize::new(0),
                 bytes_in_flight: AtomicUsize::new(0),
+                batches_in_flight: AtomicUsize::new(0),
                 metrics,
                 slow,
-                checkouts: checkouts::Counts::default(),
                 flags: FeatureFlags::default(),
             }),
             entry: EntryPoint::Operator,
@@ -141,9 +135,6 @@ impl Gateway {
         if let Some(full) = full {
             self.inner.in_flight.fetch_sub(count, Ordering::Relaxed);
             self.inner.metrics.observe_busy(full, count);
-            let checkouts = Commands::new(&calls.records, count).counts()[MetricCategory::Checkout as usize];
-            self.inner.checkouts.observe_answers(checkouts);
-            self.inner.checkouts.observe_refusals(checkouts);
             let (packed, count) = self.busy(&calls.call_ids);
             calls.answers.answer(packed, count);
             return;
@@ -158,9 +149,9 @@ impl Gateway {
         self.inner.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Returns and resets the checkout statistics.
-    pub(crate) fn take_checkouts(&self) -> Checkouts {
-        self.inner.checkouts.take()
+    /// Returns the number of batches that those calls came in. A unary call is a batch of its own.
+    pub(crate) fn batches_in_flight(&self) -> usize {
+        self.inner.batches_in_flight.load(Ordering::Relaxed)
     }
 
     pub fn feature_flags(&self) -> &FeatureFlags {

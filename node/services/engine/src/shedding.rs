@@ -6,6 +6,9 @@
 //!
 //! `grpc/src/policy.rs` assigns each rpc a class. Calls, sessions and open streams consult the [`Shedder`], which
 //! [`Watch`] updates from manual overrides and measured load. Operators' calls, check-in and webhooks are never shed.
+//!
+//! The measure of load is the delay of the runtime's run queue, which all calls share. A slow or unavailable group does
+//! not add to it. Each sale looks after its own queue (`actors/src/sale/backlog.rs`).
 
 mod config;
 mod metrics;
@@ -13,10 +16,14 @@ mod passes;
 mod pressure;
 mod watch;
 
+use std::sync::OnceLock;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
+use std::time::Duration;
 
 use onsale_api::shedding::Class;
+use onsale_units::overload::{ConcurrencyLimit, PROBE_EVERY, Share};
+use tokio::time::{Instant, sleep_until};
 
 use crate::gateway::Gateway;
 
@@ -37,11 +44,15 @@ pub struct Shed {
 /// The node's current shedding state.
 pub struct Shedder {
     gateway: Gateway,
-    /// The number of classes affected. While nothing is shed, a call reads only this field.
+    /// The number of classes that are blocked or were recently rationed.
     depth: AtomicU8,
-    /// The number of classes refused entirely. The next may be *rationed*: refused above `limit` calls in flight.
+    /// The number of classes refused entirely.
     blocked: AtomicU8,
-    limit: AtomicUsize,
+    /// *Rations* the other classes by the gateway's batches in flight. It is set only if shedding is automatic.
+    limit: OnceLock<ConcurrencyLimit>,
+    /// Since the last sample: the depth of the last class that was rationed, and whether there was a standing delay.
+    rationed: AtomicU8,
+    is_delayed: AtomicBool,
     /// The depth that the measured load alone requires, without manual overrides.
     by_pressure: AtomicU8,
     /// Publishes `blocked` to open streams.
@@ -57,7 +68,9 @@ impl Shedder {
             gateway,
             depth: AtomicU8::new(0),
             blocked: AtomicU8::new(0),
-            limit: AtomicUsize::new(0),
+            limit: OnceLock::new(),
+            rationed: AtomicU8::new(0),
+            is_delayed: AtomicBool::new(false),
             by_pressure: AtomicU8::new(0),
             updates: tokio::sync::watch::Sender::new(0),
             reads: AtomicU64::new(0),
@@ -69,22 +82,43 @@ impl Shedder {
     #[inline]
     pub fn admit(&self, class: Option<Class>) -> Result<(), Shed> {
         let Some(class) = class else { return Ok(()) };
-        if class.depth() <= self.depth.load(Relaxed) {
-            if class.depth() <= self.blocked.load(Relaxed) {
-                return Err(self.refuse(class, RETRY_MS));
-            }
-            if self.gateway.calls_in_flight() > self.limit.load(Relaxed) {
-                return Err(self.refuse(class, RATIONED_RETRY_MS));
-            }
+        if class.depth() <= self.blocked.load(Relaxed) {
+            return Err(self.refuse(class, RETRY_MS));
         }
-        if class < Class::Holds {
+        if self.is_over_limit(class) {
+            self.rationed.fetch_max(class.depth(), Relaxed);
+            return Err(self.refuse(class, RATIONED_RETRY_MS));
+        }
+        if class.is_read() {
             self.reads.fetch_add(1, Relaxed);
         }
         Ok(())
     }
 
+    /// Returns whether any class would be refused now. If not, a whole batch of commands can skip `admit`.
     pub fn is_shedding(&self) -> bool {
-        self.depth.load(Relaxed) > 0
+        self.blocked.load(Relaxed) > 0 || self.is_over_limit(Class::Browsing)
+    }
+
+    fn is_over_limit(&self, class: Class) -> bool {
+        let now = || Instant::now().into_std();
+        self.limit.get().is_some_and(|limit| !limit.admits(share(class), self.gateway.batches_in_flight(), now))
+    }
+
+    /// Measures the delay of the run queue and adjusts the limit, until it is dropped.
+    async fn probe(&self, config: &SheddingConfig) {
+        let slow = Duration::from_millis(config.slow_ms);
+        let limit =
+            self.limit.get_or_init(|| ConcurrencyLimit::new(config.calls_least, slow, Instant::now().into_std()));
+        loop {
+            let due = Instant::now() + PROBE_EVERY;
+            limit.expect_probe(due.into_std());
+            sleep_until(due).await;
+            // A timer may wake its task ahead of the others.
+            tokio::task::yield_now().await;
+            let is_standing = limit.record_probe(due.elapsed(), self.gateway.batches_in_flight());
+            self.is_delayed.fetch_or(is_standing, Relaxed);
+        }
     }
 
     /// Returns the last class that this node sheds because of its own load.
@@ -113,10 +147,21 @@ impl Shedder {
 
     fn set(&self, manual: u8, pressure: &pressure::Pressure) {
         let blocked = manual.max(pressure.blocked());
-        self.limit.store(pressure.limit(), Relaxed);
         self.blocked.store(blocked, Relaxed);
         self.depth.store(manual.max(pressure.depth()), Relaxed);
         self.by_pressure.store(pressure.depth(), Relaxed);
         self.updates.send_if_modified(|current| std::mem::replace(current, blocked) != blocked);
     }
+}
+
+/// Holds fill the limit. Reads give way before that, and payments go on well beyond it.
+fn share(class: Class) -> Share {
+    let percent = match class {
+        Class::Browsing => 60,
+        Class::Watching => 70,
+        Class::Polls => 80,
+        Class::Holds => 100,
+        Class::Payments => 200,
+    };
+    Share { percent }
 }

@@ -1,7 +1,5 @@
 //! Load shedding refuses classes of calls, manually or under pressure, while checkouts continue.
 
-use std::cell::RefCell;
-
 use pb::session_call::Call;
 use pb::session_result::Result as Nested;
 
@@ -105,26 +103,44 @@ fn manual_shedding_follows_class_order_and_existing_holds_can_be_confirmed() {
 }
 
 #[test]
-fn full_queue_triggers_shedding_and_the_node_recovers() {
+fn waiting_triggers_shedding_and_the_node_recovers() {
+    let mut base = Config::default();
+    // Even an idle runtime runs its timers later than this allows, and any read makes the node busy.
+    base.shedding.slow_ms = 1;
+    base.shedding.reads_per_s_least = 1;
+    let shop = Shop::open(base);
+    let watching = shop.watch();
+    until("browsing and watching are shed", || shop.shed_class("get_seats"));
+    shop.assert_stream_shed(watching);
+    // Few commands are in flight, so holds go on.
+    until("a hold is placed", || shop.hold(&best_hold(shop.event, 1)).ok());
+    assert_eq!(shop.shed_class("place_hold"), None);
+    // Only the shop's node is busy, so the other sheds nothing.
+    assert_eq!(shop.get(0, "/v1/shedding").get("by_pressure"), None);
+    // Partners' reads would keep the node busy.
+    until("watching comes back", || {
+        let shedding = shop.get(1, "/v1/shedding");
+        shedding.get("by_pressure").is_none_or(|last| last == "browsing").then_some(())
+    });
+    assert_eq!(shop.shed_class("get_seats"), None);
+}
+
+#[test]
+fn full_queue_of_one_event_sheds_nothing() {
     let mut base = Config::default();
     base.sale.queue_commands = 1_000;
     let shop = Shop::open(base);
-    let (watching, session) = (shop.watch(), RefCell::new(shop.session()));
-    until("browsing and watching are shed", || {
+    let mut session = shop.session();
+    // This lasts for several samples of the load.
+    for _ in 0..8 {
         // One message exceeds the queue's capacity, however fast the node is.
-        shop.send(&mut session.borrow_mut(), 1_001, |writer, _, head| {
+        let results = shop.send(&mut session, 1_001, |writer, _, head| {
             writer.confirm_hold(head, &head.key, &head.key, b"cash");
         });
-        std::thread::sleep(Duration::from_millis(100));
-        shop.shed_class("get_seats")
-    });
-    shop.assert_stream_shed(watching);
-    // Only the shop's node is overloaded, so the other sheds nothing.
-    assert_eq!(shop.get(0, "/v1/shedding").get("by_pressure"), None);
-    until("watching comes back", || {
-        std::thread::sleep(Duration::from_millis(200));
-        shop.shed_class("get_seats").is_none().then_some(())
-    });
+        assert!(results.iter().any(|result| matches!(result, CallResult::Busy { .. })), "{results:?}");
+        std::thread::sleep(Duration::from_millis(250));
+        assert_eq!(shop.shed_class("get_event"), None);
+    }
 }
 
 #[test]

@@ -54,7 +54,7 @@ struct Chunk {
 /// Receives answers from a sale actor.
 struct Sink {
     queue: mpsc::Sender<Chunk>,
-    /// Counts the calls that were answered BUSY. In a batch, either all or none are.
+    /// Counts the calls that were answered BUSY. Among answers that arrive together, either all or none are.
     busy_count: Arc<AtomicUsize>,
     encoding: CallEncoding,
     additions: Option<Arc<Additions>>,
@@ -76,6 +76,10 @@ impl AnswerReceiver for Sink {
             result: None,
             span: self.span.clone(),
         });
+    }
+
+    fn is_abandoned(&self) -> bool {
+        self.queue.is_closed()
     }
 }
 

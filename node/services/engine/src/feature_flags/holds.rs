@@ -93,4 +93,8 @@ impl AnswerReceiver for Observer {
         }
         self.answers.answer(packed, count);
     }
+
+    fn is_abandoned(&self) -> bool {
+        self.answers.is_abandoned()
+    }
 }

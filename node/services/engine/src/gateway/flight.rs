@@ -56,7 +56,7 @@ pub struct InFlightBatch {
     span: Option<Box<AttemptSpan>>,
 }
 
-/// Records that count towards the gateway's bytes in flight until they are dropped.
+/// Records that count towards the gateway's batches and bytes in flight until they are dropped.
 struct Buffer {
     records: Bytes,
     gateway: Gateway,
@@ -65,6 +65,7 @@ struct Buffer {
 impl Buffer {
     fn new(records: Bytes, gateway: &Gateway) -> Buffer {
         gateway.inner.bytes_in_flight.fetch_add(records.len(), Ordering::Relaxed);
+        gateway.inner.batches_in_flight.fetch_add(1, Ordering::Relaxed);
         Buffer { records, gateway: gateway.clone() }
     }
 }
@@ -72,6 +73,7 @@ impl Buffer {
 impl Drop for Buffer {
     fn drop(&mut self) {
         self.gateway.inner.bytes_in_flight.fetch_sub(self.records.len(), Ordering::Relaxed);
+        self.gateway.inner.batches_in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -288,9 +290,6 @@ impl InFlightBatch {
         if failure == Some(BUSY) {
             let cause = if self.link_full.load(Ordering::Relaxed) { BusyCause::Link } else { BusyCause::Owner };
             metrics.observe_busy(cause, calls as usize);
-            if command == MetricCategory::Checkout && self.attempt == 0 {
-                self.gateway.inner.checkouts.observe_refusals(calls);
-            }
         }
     }
 
@@ -301,13 +300,6 @@ impl InFlightBatch {
         let took = self.started.elapsed();
         self.gateway.finish(self.channel, count, tally, took);
         let inner = &self.gateway.inner;
-        let checkouts = tally.for_command(MetricCategory::Checkout);
-        if checkouts > 0 && self.attempt == 0 {
-            inner.checkouts.observe_answers(checkouts);
-            if took > inner.config.slow_checkout {
-                inner.checkouts.observe_slow(checkouts);
-            }
-        }
         if self.gateway.entry == EntryPoint::Session && inner.slow.is_slow(took) {
             let span = self.span.as_ref();
             inner.slow.log(SlowBatch {
@@ -344,5 +336,9 @@ impl AnswerReceiver for InFlightBatch {
         } else {
             self.triage(&packed);
         }
+    }
+
+    fn is_abandoned(&self) -> bool {
+        self.answers.is_abandoned()
     }
 }

@@ -190,4 +190,8 @@ impl AnswerReceiver for Batch {
         // This fails only if the peer's stream has closed, in which case nothing awaits the answers.
         let _ = self.sender.try_send(ForwardAnswers { batch_id: self.batch_id, packed, count });
     }
+
+    fn is_abandoned(&self) -> bool {
+        self.sender.is_closed()
+    }
 }

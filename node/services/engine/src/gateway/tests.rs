@@ -234,6 +234,8 @@ async fn unknown_outcome_stays_unknown_if_the_retry_fails() {
         vec![Step::Answers(vec![rejected(Rejection::KeyExpired)])],
         vec![Step::Answers(vec![Answer::Failed { reason: FailureReason::DeadlinePassed, retry_after_ms: 0 }])],
         vec![Step::UnknownSale],
+        // The sale refuses the retry, which says nothing about the first attempt.
+        vec![Step::Answers(vec![Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 250 }])],
     ] {
         let steps = std::iter::once(Step::Answers(vec![Answer::Unknown])).chain(after);
         let script = Script::new(steps);
@@ -253,6 +255,17 @@ async fn definite_failure_of_a_first_attempt_is_not_retried() {
     let script = Script::new([Step::Answers(vec![rejected(Rejection::KeyExpired)])]);
     let answers = send(&gateway(&script), &[5], WAIT).await;
     assert_eq!(answers, [(5, rejected(Rejection::KeyExpired))]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn sale_learns_that_a_caller_has_gone() {
+    let script = Script::new([Step::Silence]);
+    let (calls, reply) = Calls::one(records(&[1]), Instant::now() + WAIT);
+    gateway(&script).submit(SALE, calls, None);
+    let queued = script.unanswered.lock().unwrap().pop().unwrap();
+    assert!(!queued.answers.is_abandoned());
+    drop(reply);
+    assert!(queued.answers.is_abandoned());
 }
 
 #[tokio::test(start_paused = true)]
@@ -302,7 +315,7 @@ async fn calls_over_the_byte_limit_are_busy() {
     assert_eq!(gateway.bytes_in_flight(), 0);
 
     let mut waiting = submit(2);
-    assert_eq!(gateway.bytes_in_flight(), record_len);
+    assert_eq!((gateway.batches_in_flight(), gateway.bytes_in_flight()), (1, record_len));
     assert!(gateway.is_over_half_full(), "more than half");
     let busy = Answer::Failed { reason: FailureReason::Busy, retry_after_ms: 50 };
     assert_eq!(submit(3).recv().await, Some((3, busy)));
@@ -313,7 +326,7 @@ async fn calls_over_the_byte_limit_are_busy() {
     calls.answers.answer(packed, count);
     drop(calls);
     assert!(waiting.recv().await.is_some());
-    assert_eq!(gateway.bytes_in_flight(), 0);
+    assert_eq!((gateway.batches_in_flight(), gateway.bytes_in_flight()), (0, 0));
     assert_eq!(submit(4).recv().await, Some((4, done())));
 }
 

@@ -38,6 +38,7 @@ impl Watch {
         tokio::select! {
             () = self.follow_load() => {}
             () = keeping => {}
+            () = self.shedder.probe(&self.config), if self.config.automatic => {}
         }
     }
 
@@ -83,10 +84,10 @@ impl Watch {
         self.metrics.observe_shed(shed);
         Sample {
             elapsed,
-            checkouts: shedder.gateway.take_checkouts(),
-            in_flight: shedder.gateway.calls_in_flight(),
-            reads: shedder.reads.swap(0, Relaxed),
-            shed,
+            is_delayed: shedder.is_delayed.swap(false, Relaxed),
+            in_flight: shedder.gateway.batches_in_flight(),
+            offered: shedder.reads.swap(0, Relaxed) + shed.iter().sum::<u64>(),
+            rationed: shedder.rationed.swap(0, Relaxed),
         }
     }
 
