@@ -67,6 +67,11 @@ pub async fn show(cx: &Context, error: Error) -> Response {
     render(cx, status, title, &message, navigation(cx)).await
 }
 
+/// Refuses a request that this instance has not begun to handle.
+pub async fn overloaded(cx: &Context) -> Response {
+    try_again(cx, 503, cx.t("core.error.busy"), Duration::ZERO).await
+}
+
 pub async fn unreadable(cx: &Context, status: u16) -> Response {
     let message = if status == 413 { cx.t("core.error.too_large") } else { cx.t("core.error.incomplete") };
     let title = cx.t("core.error.refused.title");

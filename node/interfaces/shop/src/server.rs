@@ -1,6 +1,7 @@
 //! Answers one HTTP request: from the cache of public pages, or by checking it and running its route's handler.
 
 mod lifecycle;
+mod load;
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
@@ -16,6 +17,7 @@ use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method};
 use tokio::sync::Semaphore;
 
+use self::load::Load;
 use crate::cache::{Cache, Value};
 use crate::config::Config;
 use crate::context::{Context, Request};
@@ -60,6 +62,7 @@ struct Shared {
     pages: Cache,
     /// Bounds the handlers of forms, which outlive their connections.
     posts: Arc<Semaphore>,
+    load: Arc<Load>,
     proxy_warning: Once,
     metrics: Arc<Metrics>,
     series: Vec<RouteSeries>,
@@ -92,6 +95,7 @@ impl Server {
             posts: Arc::new(Semaphore::new(config.connections_max.min(Semaphore::MAX_PERMITS))),
             shop: Shop::new(config, metrics.clone())?,
             pages: Cache::new(CACHE_BYTES),
+            load: Arc::new(Load::new()),
             proxy_warning: Once::new(),
             series: routes.series(),
             unrouted: RouteSeries::other(),
@@ -169,6 +173,11 @@ impl Server {
         let visitor = (peer, std::mem::take(&mut head.headers));
         let cx = self.context(&head, route, bytes, Some(visitor));
         let headers = &cx.request().headers;
+        // A page with a stale copy is not refused, because all its visitors share one refresh.
+        if route.is_some_and(|route| !self.0.load.admits(route)) && (is_post || !self.0.pages.contains(target(&head))) {
+            return error_page::overloaded(&cx).boxed().await.finish_private(headers, &cx.take_new_cookies());
+        }
+        let _in_progress = self.0.load.begin();
         // The rare cases are boxed, so that the future of every request stays small.
         let reply = match (route, body) {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).boxed().await),

@@ -29,6 +29,7 @@ impl Server {
             let _tasks = StopOnDrop(shop.clone());
             shop.spawn(probe::run(shop.clone()));
             shop.spawn(shop.clone().run_visit_reports());
+            shop.spawn(server.0.load.clone().probe());
             let listener = Listener {
                 socket,
                 tls,

@@ -13,6 +13,7 @@ static SAMPLES: LazyLock<Routes> = LazyLock::new(|| {
     routes.get("/page/{token}", page);
     routes.get("/stuck", |_| std::future::pending::<Reply>());
     routes.post("/form/send", submit);
+    routes.get_and_post("/search", form);
     routes
 });
 
@@ -44,6 +45,7 @@ async fn submit(cx: Context) -> Reply {
 struct Fixture {
     address: std::net::SocketAddr,
     registry: prometheus::Registry,
+    server: Server,
     _silent_node: TcpListener,
 }
 
@@ -63,7 +65,7 @@ impl Fixture {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
-        Fixture { address, registry, _silent_node: node }
+        Fixture { address, registry, server, _silent_node: node }
     }
 
     async fn send(&self, line: &str, header: &str, body: &str) -> String {
@@ -111,6 +113,25 @@ async fn public_page_is_shared_and_has_no_visitor_data() {
     for expected in ["mine", "set-cookie: __Host-buyer=", "; Secure", "no-store", "referrer-policy: same-origin"] {
         assert!(private.contains(expected), "{private}");
     }
+}
+
+#[tokio::test]
+async fn overloaded_instance_refuses_only_the_routes_that_can_wait() {
+    let shop = Fixture::start().await;
+    let load = &shop.server.0.load;
+    let crowd: Vec<_> = (0..4 * load::REQUESTS_MIN).map(|_| load.begin()).collect();
+    // From this delay, the limit needs over twenty probes to grow back to the crowd's size.
+    let overload = || load.limit.record_probe(Duration::from_secs(1), load::REQUESTS_MIN);
+    for line in ["GET /en/search", "POST /en/search"] {
+        overload();
+        let refused = shop.send(line, "", "").await;
+        assert_eq!((status_of(&refused), word_after(&refused, "retry-after: ")), ("503", "3"), "{line}");
+        assert!(refused.contains("The shop is busy"), "{refused}");
+    }
+    overload();
+    assert_eq!(status_of(&shop.post("", "").await), "303");
+    drop(crowd);
+    assert_eq!(status_of(&shop.send("POST /en/search", "", "").await), "200");
 }
 
 #[tokio::test]
