@@ -1,5 +1,8 @@
 //! Storage for finished sales that are offloaded from memory. The node provides it. No log, snapshot or digest shows
 //! whether a sale is archived.
+//!
+//! An archive may keep its contents across restarts. They are then only a cache: a sale is found by its whole state, as
+//! a snapshot has it, so the archive never decides what that state is.
 
 use std::any::Any;
 use std::io;
@@ -11,8 +14,17 @@ use onsale_domain::Sale;
 use onsale_units::lock;
 
 pub trait Archive: std::fmt::Debug + Send + Sync {
-    /// Stores the bytes until the returned value is dropped. Blocks.
-    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>>;
+    /// Stores a sale's state, at least until the returned value is dropped. `resident` and `cached` are its summaries,
+    /// which only `reopen` needs. Blocks.
+    fn put(&self, state: Vec<u8>, resident: &[u8], cached: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>>;
+
+    /// Returns what this build of the program has stored for exactly this state, if it is intact. Blocks.
+    fn reopen(&self, _state: &[u8]) -> Option<Reopened> {
+        None
+    }
+
+    /// Deletes what has been out of use since the previous call. Blocks.
+    fn prune(&self) {}
 
     /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_cached`.
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary;
@@ -26,6 +38,13 @@ pub trait Archive: std::fmt::Debug + Send + Sync {
 pub trait ArchivedBytes: Send + Sync {
     /// Reads the stored bytes back. Blocks.
     fn read(&self) -> io::Result<Vec<u8>>;
+}
+
+/// A stored sale, with the summaries that `Archive::put` was given.
+pub struct Reopened {
+    pub stored: Box<dyn ArchivedBytes>,
+    pub resident: Vec<u8>,
+    pub cached: CachedSummary,
 }
 
 pub struct CachedSummary {

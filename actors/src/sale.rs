@@ -28,6 +28,7 @@ mod reads;
 mod references;
 mod refuse;
 mod residence;
+mod resident;
 mod responder;
 pub(crate) mod sellers;
 mod stats;

@@ -243,6 +243,14 @@ impl Sales {
         }
     }
 
+    /// Deletes what the archive has kept for sales that have since changed or left. Call it only while all groups are
+    /// running, because a sale whose snapshot has not been read yet looks the same.
+    pub async fn prune_archive(&self) {
+        if let Some(archive) = self.context.archive.get().cloned() {
+            self.background().run_blocking("rest", move || archive.prune()).await;
+        }
+    }
+
     pub(crate) fn background(&self) -> &Background {
         &self.context.background
     }

@@ -21,10 +21,9 @@ use super::handle::{ReadFailure, SaleHandle};
 use super::message::{Creation, Message};
 use super::owner::{Owner, SaleContext, State};
 use super::reads::{AnyValue, downcast};
-use super::references::Fingerprints;
+use super::resident::Resident;
 use super::responder::fail_calls;
-use super::view::{Remarks, SaleStats, Summary};
-use crate::archive::{ArchivedBytes, CachedSummary};
+use crate::archive::{ArchivedBytes, CachedSummary, Reopened};
 use crate::codec::answer::FailureReason;
 use crate::codec::snapshot::{read, write};
 use crate::sales::budget;
@@ -41,26 +40,21 @@ pub(crate) struct ArchivedSale {
     /// A `SaleSnapshot` with its layout and its state.
     stored: Box<dyn ArchivedBytes>,
     pub(super) resident: Resident,
+    cached: Mutex<CachedSummary>,
 }
 
-/// The summaries that stay in memory after a sale is archived.
-pub(super) struct Resident {
-    pub has_vault: bool,
-    level: Level,
-    pub summary: Summary,
-    pub stats: SaleStats,
-    pub references: Fingerprints,
-    pub remarks: Remarks,
-    audit_period_ms: (u64, u64),
-    partners: Arc<PartnerSummary>,
-    cached: Mutex<CachedSummary>,
+/// The actor's and the node's summaries of a sale that is about to be archived.
+struct Summaries {
+    resident: Resident,
+    cached: CachedSummary,
 }
 
 /// A copy of a finished sale, to be written to the archive outside its actor.
 struct ArchiveCandidate {
     /// The number of the scan that made the copy.
     scan: u64,
-    resident: Resident,
+    id: SaleId,
+    summaries: Summaries,
     image: SaleImage,
     layout: Bytes,
     level: Level,
@@ -100,40 +94,53 @@ fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
         && sale.after_sale_counts(now_ms) == sale.after_sale_counts(u64::MAX)
 }
 
-impl Resident {
-    fn new(id: SaleId, sale: &Sale, layout: &[u8], context: &SaleContext) -> Option<Resident> {
+/// Encodes the part of a snapshot that an archive stores. It is the same for a sale in memory and in a snapshot.
+fn encode_state(snapshot: log::SaleSnapshot) -> Vec<u8> {
+    log::SaleSnapshot { applied_index: 0, feed_marks: Vec::new(), ..snapshot }.encode_to_vec()
+}
+
+impl Summaries {
+    fn new(id: SaleId, sale: &Sale, layout: &[u8], context: &SaleContext) -> Option<Summaries> {
         let (archive, now_ms) = (context.archive.get()?, context.clock.now_ms());
-        Some(Resident {
-            has_vault: sale.image().has_vault(),
-            level: sale.level(),
-            summary: Summary::new(sale, now_ms),
-            stats: SaleStats::new(sale, 0, now_ms),
-            references: Fingerprints::new(sale.extensions()),
-            remarks: Remarks::new(sale),
-            audit_period_ms: sale.audit_log().period_ms(),
-            partners: Arc::new(sale.partner_summary()),
-            cached: Mutex::new(archive.summarise(id, sale, layout, now_ms)),
-        })
+        Some(Summaries { resident: Resident::new(sale, now_ms), cached: archive.summarise(id, sale, layout, now_ms) })
     }
 
     /// Writes the snapshot to the archive, blocking. If that fails, the sale stays in memory.
-    fn store(self, snapshot: &log::SaleSnapshot, context: &SaleContext) -> Option<Arc<ArchivedSale>> {
-        let stored = context.archive.get()?.put(snapshot.encode_to_vec());
+    fn store(self, snapshot: log::SaleSnapshot, context: &SaleContext) -> Option<Arc<ArchivedSale>> {
+        let Summaries { resident, cached } = self;
+        let stored = context.archive.get()?.put(encode_state(snapshot), &resident.encode(), &cached);
         let stored =
             stored.inspect_err(|error| tracing::warn!(%error, "cannot archive a finished sale; it stays in memory"));
-        Some(Arc::new(ArchivedSale { stored: stored.ok()?, resident: self }))
+        Some(Arc::new(ArchivedSale { stored: stored.ok()?, resident, cached: Mutex::new(cached) }))
     }
 }
 
 impl ArchiveCandidate {
     /// Encodes the sale and writes it to the archive, with blocking I/O.
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
-        let snapshot = log::SaleSnapshot { layout: self.layout, ..write(&self.image.state(), self.level) };
-        self.resident.store(&snapshot, &self.context)
+        let state = write(&self.image.state(), self.level);
+        self.summaries.store(log::SaleSnapshot { sale_id: self.id.0, layout: self.layout, ..state }, &self.context)
     }
 }
 
 impl ArchivedSale {
+    /// Finds a sale of a group's snapshot in the archive, without decoding it. Blocks.
+    pub(crate) fn reopen(snapshot: &log::SaleSnapshot, context: &SaleContext) -> Option<Arc<ArchivedSale>> {
+        if snapshot.frozen.is_some() || SaleId(snapshot.sale_id).is_organiser() {
+            return None;
+        }
+        let Reopened { stored, resident, cached } = context.archive.get()?.reopen(&encode_state(snapshot.clone()))?;
+        let resident = Resident::decode(&resident)?;
+        // Summaries from the future were made under a wrong clock. Expired ones are stored again, so that the next
+        // start finds the renewed ones.
+        let made_ms = resident.made_ms.max(resident.summary.now_ms);
+        if !(made_ms..cached.until_ms).contains(&context.clock.now_ms()) {
+            return None;
+        }
+        tracing::debug!(sale = snapshot.sale_id, "found an unchanged sale in the archive");
+        Some(Arc::new(ArchivedSale { stored, resident, cached: Mutex::new(cached) }))
+    }
+
     /// Archives a sale that was just read from a group's snapshot, if it is finished. One with a recent command stays
     /// in memory if its weight fits in the `allowance`. Blocks.
     pub(crate) fn from_restored(
@@ -151,7 +158,7 @@ impl ArchivedSale {
             *allowance = rest;
             return None;
         }
-        Resident::new(SaleId(snapshot.sale_id), sale, &snapshot.layout, context)?.store(snapshot, context)
+        Summaries::new(SaleId(snapshot.sale_id), sale, &snapshot.layout, context)?.store(snapshot.clone(), context)
     }
 
     /// Returns the sale and its layout. Blocks.
@@ -173,10 +180,10 @@ impl ArchivedSale {
     }
 
     fn cached(&self) -> MutexGuard<'_, CachedSummary> {
-        lock(&self.resident.cached)
+        lock(&self.cached)
     }
 
-    /// Returns the sale's part of a snapshot, without its id and index. Blocks.
+    /// Returns the sale's part of a snapshot, without its index and feed marks. Blocks.
     pub fn snapshot(&self) -> io::Result<log::SaleSnapshot> {
         Ok(log::SaleSnapshot::decode(Bytes::from(self.stored.read()?))?)
     }
@@ -352,7 +359,8 @@ impl Owner {
         }
         Some(ArchiveCandidate {
             scan: self.archive_scans,
-            resident: Resident::new(self.id, sale, &self.creation.layout, &self.context)?,
+            id: self.id,
+            summaries: Summaries::new(self.id, sale, &self.creation.layout, &self.context)?,
             image: sale.image(),
             layout: self.creation.layout.clone(),
             level: self.level.get(),
@@ -380,7 +388,7 @@ impl Owner {
         (self.scratch, self.waiting, self.meter, self.in_flight) = Default::default();
     }
 
-    /// Loads an archived sale for a message. The archive then drops its copy, so that erased data cannot survive there.
+    /// Loads an archived sale for a message. The archive's copy is then out of use, and is pruned.
     ///
     /// Returns the message, or fails it and returns `None` if loading fails. A log entry cannot be failed, so the actor
     /// panics instead. That stops the replica, and a restart recovers the sale from the group's snapshot and log.

@@ -20,6 +20,8 @@ pub(crate) struct Fingerprints {
     added: BTreeSet<u32>,
 }
 
+onsale_core::stored!(Fingerprints: sorted added);
+
 impl Fingerprints {
     pub(super) fn new(extensions: &Extensions) -> Fingerprints {
         let all = extensions.references.iter().flat_map(|it| it.fingerprints());

@@ -147,34 +147,48 @@ pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::Sa
     })
 }
 
-/// Decodes a sale and validates it by restoring it. A finished sale is archived at once, before the next is decoded.
+/// Decodes a sale and validates it by restoring it, unless the archive already has it. A finished sale is archived at
+/// once, before the next is decoded.
 fn part_from_proto(
     snapshot: log::SaleSnapshot,
     allowance: &mut usize,
     context: &SaleContext,
 ) -> Result<SalePart, SnapshotDecodeError> {
-    let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
-    let live = snapshot.frozen.is_none().then_some(&sale);
-    let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, allowance, context));
-    let log::SaleSnapshot { sale_id, applied_index, layout, contents: _, frozen, chapters: _, feed_marks } = snapshot;
+    let body = match ArchivedSale::reopen(&snapshot, context) {
+        Some(archived) => StateImage::Archived(archived),
+        None => decode_body(&snapshot, allowance, context)?,
+    };
+    let is_archived = matches!(body, StateImage::Archived(_));
+    let log::SaleSnapshot { sale_id, applied_index, layout, contents: _, frozen: _, chapters: _, feed_marks } =
+        snapshot;
     let mut feed_marks =
         FeedMarks::from_words(&feed_marks).unwrap_or_else(|| FeedMarks::new(onsale_map::index_in_group(applied_index)));
-    if archived.is_some() {
+    if is_archived {
         feed_marks.shrink_for_archive();
     }
     // Copy the layout, because a slice would keep the whole snapshot alive. An archived sale has its own copy.
-    let layout = Bytes::copy_from_slice(if archived.is_some() { &[] } else { &layout });
-    let image = Arc::new(sale.image());
-    let body = match frozen {
-        None => archived.map_or(StateImage::Live(image), StateImage::Archived),
+    let layout = Bytes::copy_from_slice(if is_archived { &[] } else { &layout });
+    Ok(SalePart { sale: SaleId(sale_id), applied_index, feed_marks, creation: Arc::new(Creation { layout }), body })
+}
+
+fn decode_body(
+    snapshot: &log::SaleSnapshot,
+    allowance: &mut usize,
+    context: &SaleContext,
+) -> Result<StateImage, SnapshotDecodeError> {
+    let sale = read(snapshot.contents.as_ref(), &snapshot.chapters)?;
+    Ok(match snapshot.frozen.clone() {
+        None => match ArchivedSale::from_restored(&sale, snapshot, allowance, context) {
+            Some(archived) => StateImage::Archived(archived),
+            None => StateImage::Live(Arc::new(sale.image())),
+        },
         Some(log::FrozenSale { log_index, command, why, journal }) => StateImage::Frozen(Frozen {
             freeze_state: FreezeState { log_index, command, why },
-            checkpoint: image,
+            checkpoint: Arc::new(sale.image()),
             journal: journal
                 .into_iter()
                 .map(|log::JournalEntry { at_ms, records }| JournalEntry { at_ms, records })
                 .collect(),
         }),
-    };
-    Ok(SalePart { sale: SaleId(sale_id), applied_index, feed_marks, creation: Arc::new(Creation { layout }), body })
+    })
 }

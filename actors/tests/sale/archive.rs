@@ -1,12 +1,13 @@
 //! Tests that archiving a finished sale is invisible outside its node.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use futures::{FutureExt as _, stream};
-use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
 use onsale_actors::codec::answer::Answer;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{Config, SaleHandle};
@@ -32,7 +33,7 @@ type IsBroken = AtomicBool;
 struct MockBytes(Vec<u8>, Arc<IsBroken>);
 
 impl Archive for MockArchive {
-    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
+    fn put(&self, bytes: Vec<u8>, _: &[u8], _: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
         Ok(Box::new(MockBytes(bytes, Arc::clone(&self.0))))
     }
 
@@ -48,6 +49,48 @@ impl ArchivedBytes for MockBytes {
             return Err(io::Error::other("too many open files"));
         }
         Ok(self.0.clone())
+    }
+}
+
+/// The actor's summaries, and the expiry of the node's.
+type KeptSummaries = (Vec<u8>, u64);
+
+/// An in-memory archive that outlives its node. Its summaries last for a week.
+#[derive(Debug, Default)]
+struct LastingArchive {
+    /// By state.
+    kept: Mutex<BTreeMap<Vec<u8>, KeptSummaries>>,
+    /// The number of decoded sales that it has summarised.
+    summarised: AtomicUsize,
+}
+
+impl Archive for LastingArchive {
+    fn put(&self, state: Vec<u8>, resident: &[u8], cached: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
+        self.kept.lock().unwrap().insert(state.clone(), (resident.to_vec(), cached.until_ms));
+        Ok(Box::new(MockBytes(state, Arc::default())))
+    }
+
+    fn reopen(&self, state: &[u8]) -> Option<Reopened> {
+        let (resident, until_ms) = self.kept.lock().unwrap().get(state)?.clone();
+        let cached = CachedSummary { content: Box::new(()), until_ms };
+        Some(Reopened { stored: Box::new(MockBytes(state.to_vec(), Arc::default())), resident, cached })
+    }
+
+    fn note(&self, _: &Sale, now_ms: u64) -> CachedSummary {
+        self.summarised.fetch_add(1, Ordering::SeqCst);
+        CachedSummary { content: Box::new(()), until_ms: now_ms + 7 * DAY_MS }
+    }
+}
+
+impl LastingArchive {
+    /// Starts a node from a snapshot, some days after `NOW_MS`. Returns it and the number of sales that it summarised.
+    async fn restart(self: &Arc<Self>, snapshot: &Bytes, days: u64) -> (TestNode, usize) {
+        let node = TestNode::at_level(FIRST, Config::default()).await;
+        node.sales.set_archive(self.clone());
+        node.clock.0.fetch_add(days * DAY_MS, Ordering::SeqCst);
+        self.summarised.store(0, Ordering::SeqCst);
+        node.machine.restore(snapshot.clone()).await.unwrap();
+        (node, self.summarised.load(Ordering::SeqCst))
     }
 }
 
@@ -128,6 +171,48 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         assert_eq!(replica_state(&restarted).await, (snapshot, digest));
         let sale = restarted.sales.get(SaleId(1)).unwrap();
         assert_eq!(sale.layout().await.unwrap(), "layout");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_decodes_only_the_finished_sales_that_the_archive_lacks() {
+    for level in [FIRST, HIGHEST] {
+        let (node, archive) = (TestNode::at_level(level, Config::default()).await, Arc::<LastingArchive>::default());
+        node.sales.set_archive(archive.clone());
+        let sale = sale_with_order(&node, 1, true).await;
+        sale_with_order(&node, 2, true).await;
+        // The snapshot is taken while the sales are still in memory.
+        let before = replica_state(&node).await;
+        node.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
+        assert_eq!(run_archiver(&node, 0).await, 2.0);
+        let views = async |node: &TestNode| {
+            let sale = node.sales.get(SaleId(1)).unwrap();
+            let actors = (sale.summary().await, sale.leader_stats().await, sale.remarks().await, sale.level().await);
+            format!("{actors:?} {:?} {:?}", sale.archived_partners().await, sale.archived_audit_period_ms().await)
+        };
+
+        let (restarted, summarised) = archive.restart(&before.0, 2).await;
+        assert_eq!((summarised, restarted.metric("onsale_sale_resting")), (0, 2.0));
+        assert_eq!(replica_state(&restarted).await, before);
+        let (rebuilt, summarised) = Arc::<LastingArchive>::default().restart(&before.0, 2).await;
+        assert_eq!(summarised, 2);
+        assert_eq!(views(&restarted).await, views(&rebuilt).await);
+        assert_eq!(restarted.metric("onsale_sale_loads_total"), 0.0);
+        assert!(restarted.sales.get(SaleId(1)).unwrap().order(OrderId(1)).await.unwrap().is_some());
+
+        // The snapshot decides which state a sale has, whether the archive's is older or newer.
+        node.execute(&sale, Command::CancelOrder { order: OrderId(1) }).await;
+        let after = replica_state(&node).await;
+        for (state, expected) in [(&after, 1), (&before, 0)] {
+            let (restarted, summarised) = archive.restart(&state.0, 4).await;
+            assert_eq!(summarised, expected);
+            assert_eq!(replica_state(&restarted).await, *state);
+        }
+
+        // Summaries from the future, and then expired ones, are made again, once.
+        for (days, expected) in [(1, 2), (9, 2), (9, 0)] {
+            assert_eq!(archive.restart(&before.0, days).await.1, expected, "day {days}");
+        }
     }
 }
 

@@ -74,6 +74,9 @@ pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -
     let master = MasterKeyFile::new(&config.privacy, &config.node.data_dir, is_shared)?;
     // The directory of archived events.
     let dir = config.node.data_dir.join("resting");
+    if config.sale.archive_after_s == 0 {
+        DirectoryArchive::remove(&dir).with_context(|| dir.display().to_string())?;
+    }
     let archive = DirectoryArchive::open(&dir).with_context(|| dir.display().to_string())?;
     let master = Arc::new(master);
     let archive = archive.with_master_key(Arc::clone(&master));

@@ -78,7 +78,7 @@ pub(crate) fn share_unchanged(mut new: SaleSnapshot, old: &SaleSnapshot) -> Sale
 }
 
 impl Archive for ScratchArchive {
-    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
+    fn put(&self, bytes: Vec<u8>, _: &[u8], _: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
         let Some(file) = self.file.clone() else {
             return Ok(Box::new(Archived::Memory(bytes)));
         };

@@ -231,7 +231,8 @@ fn scratch_files_return_their_contents_and_have_no_name() {
     let dir = tempfile::tempdir().unwrap();
     for scratch in [None, Some(dir.path().to_owned())].map(scratch::Scratch) {
         let archive = scratch.archive().unwrap();
-        let stored = ["one", "three"].map(|it| archive.put(it.into()).unwrap());
+        let summary = onsale_actors::archive::CachedSummary { content: Box::new(()), until_ms: u64::MAX };
+        let stored = ["one", "three"].map(|it| archive.put(it.into(), &[], &summary).unwrap());
         let pieces = stored.iter().map(|it| Ok(it.read()?.into()));
         assert_eq!(scratch.concat(pieces).unwrap(), "onethree");
         assert_eq!(scratch.encode(Default::default()).unwrap(), "");

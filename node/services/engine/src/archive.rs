@@ -1,25 +1,32 @@
 //! Offloads finished events from memory to files. A small summary of each, its [`ArchiveSummary`], stays in memory.
+//! The file has it too, so that a restart need not decode the event.
 
+mod arrays;
 pub mod business;
 mod files;
 pub mod order_filter;
 pub mod retention;
 pub mod vault;
 
-use std::io;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
+use std::{env, fs, io};
 
 use onsale_actors::Sales;
-use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
+use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
 use onsale_core::ids::SaleId;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::event::schedule::Schedule;
+use onsale_proto::channel::v1::Event;
+use prost::Message as _;
 use tokio::time::Instant;
 use tracing::Instrument as _;
+use xxhash_rust::xxh3::xxh3_64;
 
 use self::business::Business;
 use self::files::Directory;
@@ -68,6 +75,44 @@ impl ArchiveSummary {
     }
 }
 
+/// Only the build of the program that wrote a summary reads it, so its encoding may change freely.
+impl Stored for ArchiveSummary {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.sale.clone().add_to(Event::default()).encode_to_vec().put(out);
+        self.test_mode.put(out);
+        self.schedule.put(out);
+        self.attention.to_vec().put(out);
+        self.expiries.put(out);
+        self.vault.put(out);
+        self.revenue_period_ms.clone().into_inner().put(out);
+        self.till_period_ms.put(out);
+        self.business.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<ArchiveSummary> {
+        Some(ArchiveSummary {
+            sale: Event::decode(Vec::<u8>::take(bytes)?.as_slice()).ok()?.into(),
+            test_mode: Stored::take(bytes)?,
+            schedule: Stored::take(bytes)?,
+            attention: Vec::<u64>::take(bytes)?.try_into().ok()?,
+            expiries: Stored::take(bytes)?,
+            vault: Stored::take(bytes)?,
+            revenue_period_ms: u64::take(bytes)?..=u64::take(bytes)?,
+            till_period_ms: Stored::take(bytes)?,
+            business: Stored::take(bytes)?,
+        })
+    }
+}
+
+/// Identifies this build of the program by its version and its file. If that is unknown, no other process has the ID.
+fn build_id() -> io::Result<u64> {
+    let file = env::current_exe().and_then(fs::metadata).and_then(|it| Ok((it.len(), it.modified()?)));
+    match file {
+        Ok(file) => Ok(xxh3_64(format!("{} {file:?}", env!("CARGO_PKG_VERSION")).as_bytes())),
+        Err(_) => random().map(u64::from_le_bytes).map_err(io::Error::other),
+    }
+}
+
 #[derive(Debug)]
 pub struct DirectoryArchive {
     directory: Directory,
@@ -75,20 +120,43 @@ pub struct DirectoryArchive {
 }
 
 impl DirectoryArchive {
-    /// Opens a directory for this process's exclusive use, and deletes any files left by an earlier process.
+    /// Opens a directory for this process's exclusive use, and keeps the files that this build has left there.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        Ok(DirectoryArchive { directory: Directory::open(path)?, master: Arc::default() })
+        Ok(DirectoryArchive { directory: Directory::open(path, build_id()?)?, master: Arc::default() })
     }
 
-    /// Sets the key without which a search of orders has to load every event that has personal data.
+    /// Deletes the directory of a node that no longer archives events.
+    pub fn remove(path: &Path) -> io::Result<()> {
+        match fs::remove_dir_all(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed,
+        }
+    }
+
+    /// Sets the key that protects the files. Without it, a search of orders has to load every event with personal data.
     pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> DirectoryArchive {
         DirectoryArchive { master, ..self }
     }
 }
 
 impl Archive for DirectoryArchive {
-    fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>> {
-        Ok(Box::new(self.directory.put(bytes)?))
+    fn put(&self, state: Vec<u8>, resident: &[u8], cached: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
+        let summary = cached.content.downcast_ref::<ArchiveSummary>();
+        let summary = summary.ok_or_else(|| io::Error::other("internal error: another archive made the summary"))?;
+        let mut summaries = (resident.to_vec(), cached.until_ms).to_bytes();
+        summary.put(&mut summaries);
+        Ok(Box::new(self.directory.put(self.master.read_early().as_deref(), state, &summaries)?))
+    }
+
+    fn reopen(&self, state: &[u8]) -> Option<Reopened> {
+        let (file, summaries) = self.directory.reopen(self.master.read_early().as_deref(), state)?;
+        let ((resident, until_ms), summary) = <((Vec<u8>, u64), ArchiveSummary)>::from_bytes(&summaries)?;
+        let cached = CachedSummary { content: Box::new(summary), until_ms };
+        Some(Reopened { stored: Box::new(file), resident, cached })
+    }
+
+    fn prune(&self) {
+        self.directory.prune();
     }
 
     fn summarise(&self, id: SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
@@ -125,8 +193,8 @@ impl Archive for DirectoryArchive {
     }
 }
 
-/// Periodically archives finished sales until `sales` is dropped. During peak load, it archives only those that exceed
-/// the memory budget.
+/// Periodically archives finished sales and prunes unused files, until `sales` is dropped. During peak load, it only
+/// archives the sales that exceed the memory budget.
 pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) {
     let (mut unvisited, mut last_round) = (Vec::new(), Instant::now());
     let starts_at_ms = |id: SaleId| {
@@ -146,6 +214,9 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) 
             let span =
                 tracing::info_span!(target: "onsale::task", "archive_sales", onsale.sales = ids.len().cast_signed());
             sales.archive_finished(&ids, starts_at_ms).instrument(span).await;
+            if cluster.is_caught_up() {
+                sales.prune_archive().await;
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use onsale_core::ids::PartnerId;
 use onsale_core::price::ShortString;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::money::ledger::Account;
 
@@ -35,5 +36,23 @@ impl Business {
             orders,
             accounts_without_holder: sale.accounts_without_holder(),
         }
+    }
+}
+
+impl Stored for Business {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.period_ms.clone().into_inner().put(out);
+        self.unsettled.put(out);
+        self.orders.put(out);
+        self.accounts_without_holder.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Business> {
+        Some(Business {
+            period_ms: u64::take(bytes)?..=u64::take(bytes)?,
+            unsettled: Stored::take(bytes)?,
+            orders: Stored::take(bytes)?,
+            accounts_without_holder: Stored::take(bytes)?,
+        })
     }
 }

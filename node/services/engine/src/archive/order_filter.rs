@@ -1,7 +1,7 @@
 //! A probabilistic filter that lets an order search skip archived events without a match. It has no false negatives: it
 //! must accept whatever `OrderSearch` in `onsale-reports` matches.
 //!
-//! It keeps three bytes of each term's hash, in memory, and is dropped when its event is loaded, as for an erasure.
+//! It keeps three bytes of each term's hash, and is dropped when its event is loaded, as for an erasure.
 //! People are spread over 64 *lanes*, and all words of a search must be in one lane, so that one person's first name
 //! rarely matches together with another's surname.
 
@@ -10,6 +10,7 @@ use std::ops::{Range, RangeInclusive};
 use onsale_api::privacy::{Person, normalize};
 use onsale_api::requests::parse_partner_key;
 use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::stored::Stored;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_domain::administration::import::barcode_key;
@@ -18,6 +19,7 @@ use onsale_tickets::{CodeError, CodeKeys, TicketId};
 use onsale_units::text::person::{self, Terms};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::arrays;
 use crate::privacy::MasterKeys;
 
 const LANES: u64 = 64;
@@ -135,6 +137,17 @@ impl Hashes {
     }
 }
 
+impl Stored for Hashes {
+    fn put(&self, out: &mut Vec<u8>) {
+        arrays::put_numbers(&self.starts, out);
+        arrays::put(self.entries.iter().copied(), out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Hashes> {
+        Some(Hashes { starts: arrays::take_numbers(bytes)?, entries: arrays::take::<3>(bytes)?.into() })
+    }
+}
+
 pub struct OrderFilter {
     event_id: SaleId,
     orders: u32,
@@ -188,6 +201,24 @@ impl OrderFilter {
                 || (1..=self.orders).contains(&query.order_number)
                 || query.ticket_number.as_ref().is_some_and(is_ticket)
                 || self.hashes.as_ref().is_none_or(|it| query.is_in(it)))
+    }
+}
+
+impl Stored for OrderFilter {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.event_id.put(out);
+        self.orders.put(out);
+        self.placed_ms.clone().into_inner().put(out);
+        self.hashes.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<OrderFilter> {
+        Some(OrderFilter {
+            event_id: Stored::take(bytes)?,
+            orders: Stored::take(bytes)?,
+            placed_ms: u64::take(bytes)?..=u64::take(bytes)?,
+            hashes: Stored::take(bytes)?,
+        })
     }
 }
 
@@ -277,6 +308,7 @@ mod tests {
     fn filter_is_small_and_rarely_wrong() {
         let address = |number: u32| format!("buyer{number}@example.org");
         let hashes = hashes_of((0..1_000).map(|it| (format!("Buyer N{it}"), address(it))));
+        let hashes = Hashes::from_bytes(&hashes.to_bytes()).unwrap();
         assert!(size_of_val(&*hashes.entries) + size_of_val(&*hashes.starts) < 16_000);
         let finds = |number: &u32| OrderQuery::new(&address(*number), 0..1, true).is_in(&hashes);
         assert_eq!((0..1_000).filter(finds).count(), 1_000);

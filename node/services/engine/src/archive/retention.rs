@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::customers::privacy::TextTerm;
 
@@ -43,5 +44,22 @@ impl Expiries {
     pub fn are_due(&self, starts_at_ms: u64, now_ms: u64) -> bool {
         let ends_ms = self.ends_ms.max(starts_at_ms);
         self.oldest.iter().any(|(retention_ms, at_ms)| ends_ms.max(*at_ms).saturating_add(*retention_ms) <= now_ms)
+    }
+}
+
+impl Stored for Expiries {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.ends_ms.put(out);
+        self.oldest.put(out);
+        Vec::from_iter(self.texts.iter().map(|it| (it.at_ms, it.keep_ms))).put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Expiries> {
+        let term = |(at_ms, keep_ms)| TextTerm { at_ms, keep_ms };
+        Some(Expiries {
+            ends_ms: Stored::take(bytes)?,
+            oldest: Stored::take(bytes)?,
+            texts: Vec::<(u64, u64)>::take(bytes)?.into_iter().map(term).collect(),
+        })
     }
 }

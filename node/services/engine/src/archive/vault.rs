@@ -3,11 +3,13 @@
 
 use onsale_api::sets::set_of;
 use onsale_core::rejection::Rejection;
-use onsale_core::stored::Stored as _;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::customers::Mirror;
 use onsale_domain::orders::vault::{Tag, Tags, Vault};
 use onsale_log::peer::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
+
+use super::arrays;
 
 /// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
@@ -71,6 +73,30 @@ impl VaultSummary {
                 is_skipped: self.has_unfolded && Tag::from_bytes(&request.tag) == Some(Tags::UNFOLDED),
                 ..FindEnvelopesResponse::default()
             })
+        })
+    }
+}
+
+impl Stored for VaultSummary {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.master.put(out);
+        self.by_key.put(out);
+        self.has_taken_any.put(out);
+        self.has_unfolded.put(out);
+        arrays::put_numbers(&self.tags, out);
+        self.mirror.put(out);
+        self.has_unfiled_invoices.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<VaultSummary> {
+        Some(VaultSummary {
+            master: Stored::take(bytes)?,
+            by_key: Stored::take(bytes)?,
+            has_taken_any: Stored::take(bytes)?,
+            has_unfolded: Stored::take(bytes)?,
+            tags: arrays::take_numbers(bytes)?,
+            mirror: Stored::take(bytes)?,
+            has_unfiled_invoices: Stored::take(bytes)?,
         })
     }
 }

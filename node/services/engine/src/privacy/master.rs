@@ -112,6 +112,11 @@ impl MasterKeys {
         derive(&self.link_key, purpose, salt)
     }
 
+    /// Derives a value from the current key, so that a retired key does not reveal it.
+    pub(crate) fn derive_current(&self, purpose: &str, salt: &[u8]) -> [u8; 32] {
+        derive(&self.current().deriving, purpose, salt)
+    }
+
     /// Returns the ID of the cluster's first key, which all its envelopes carry.
     pub fn id(&self) -> u64 {
         self.keys[0].id

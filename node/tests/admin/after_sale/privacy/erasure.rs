@@ -189,42 +189,67 @@ fn erasure_covers_the_former_group_of_a_moved_event() {
     assert!(verdict.trails > 2, "{}", verdict.trails);
 }
 
+fn archive_files(sale: &TestSale, node: usize) -> Vec<PathBuf> {
+    let entries = sale.data_dir(node).join("resting").read_dir().into_iter().flatten();
+    entries.map(|it| it.unwrap().path()).collect()
+}
+
+fn await_archived(sale: &TestSale) {
+    for node in 0..3 {
+        until("the event is archived to a file", || {
+            let metrics = onsale_tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok()?;
+            let is_archived = metrics.lines().any(|line| line == "onsale_sale_resting 1");
+            (is_archived && !archive_files(sale, node).is_empty()).then_some(())
+        });
+    }
+}
+
 #[test]
-fn archived_event_supports_reads_and_erasure() {
-    let sale = open(|config| config.sale.archive_after_s = 1);
+fn archived_event_supports_reads_restarts_and_erasure() {
+    let mut sale = open(|config| config.sale.archive_after_s = 1);
     let dir = sale.local.directory().to_owned();
     let order = sale.sell(&sale.shop, sale.event, &ADA);
     let ada = Footprint::collect(&dir, &[sale.event], ADA.name);
     sale.ctl("events close EVENT");
-    let metric = |node: usize, name: &str| {
-        let scrape = || onsale_tools::local::api::metrics(&sale.local.nodes()[node].http_address).ok();
-        let metrics = until("the node shows its metrics", scrape);
-        let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok());
-        value.unwrap()
-    };
-    let await_archived = || {
-        for node in 0..3 {
-            until("the event is archived to a file", || {
-                let archive = sale.data_dir(node).join("resting");
-                let _file = archive.read_dir().ok()?.next()?;
-                (metric(node, "onsale_sale_resting") == 1).then_some(())
-            });
-        }
-    };
-    await_archived();
+    await_archived(&sale);
+    // Background work may change the event after the snapshot, so that one attempt is not always enough.
+    until("a restarted node finds the event in its file", || {
+        // A scrub takes a snapshot.
+        let no_match = sale.ctl("privacy erase --email nobody@example.org");
+        assert_eq!(no_match["erased"], 0);
+        sale.until_scrubbed(&no_match["erasure"]);
+        await_archived(&sale);
+        sale.local.kill(0);
+        sale.restart(0);
+        let log = std::fs::read_to_string(&sale.local.nodes()[0].log).unwrap();
+        log.contains("found an unchanged sale in the archive").then_some(())
+    });
+    // The summaries that came from the file find the buyer.
+    until("the search finds the order", || {
+        let found = sale.call(0, "GET /v1/reports/orders?q=quillfeather", json!(null));
+        (found.status == 200 && found.json()["rows"].as_array()?.len() == 1).then_some(())
+    });
     assert_eq!(sale.ctl("events show EVENT")["orders"], 1);
     for route in ["GET /v1/catalogue", "GET /v1/attention"] {
-        assert_eq!(sale.call(0, route, json!(null)).status, 200);
+        until(route, || (sale.call(0, route, json!(null)).status == 200).then_some(()));
     }
-    let no_match = sale.ctl("privacy erase --email nobody@example.org");
-    assert_eq!(no_match["erased"], 0);
-    await_archived();
+
+    await_archived(&sale);
+    sale.local.kill(0);
+    for file in archive_files(&sale, 0) {
+        std::fs::write(file, "damaged").unwrap();
+    }
+    sale.restart(0);
+    await_archived(&sale);
     assert_eq!(sale.block_on(sale.shop.tickets(&order)).len(), 1);
-    await_archived();
+    await_archived(&sale);
+
+    let old_files = Vec::from_iter((0..3).flat_map(|node| archive_files(&sale, node)));
     let erased = sale.ctl("privacy erase --document c01x-00t47");
     assert_eq!(erased["erased"], 2);
     sale.until_scrubbed(&erased["erasure"]);
-    await_archived();
+    until("the files from before the erasure are pruned", || old_files.iter().all(|it| !it.exists()).then_some(()));
+    await_archived(&sale);
     ada.assert_absent_from(&dir);
 }
 
