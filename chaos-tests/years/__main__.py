@@ -36,6 +36,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--door-tickets", type=int, default=80_000, help="tickets in the door's search")
     parser.add_argument("--repeats", type=int, default=9, help="measurements of each use")
     parser.add_argument("--margin", type=float, default=1, help="multiplies the limits on time, to allow for noise")
+    parser.add_argument("--start-only", action="store_true", help="measures only the start-up at full size")
     parser.add_argument("--keep", type=Path, help="keeps the data in this directory, and reuses it")
     options = parser.parse_args()
     if options.events % DATA_RATIO or options.events < DATA_RATIO * WANTED_ORDERS:
@@ -67,8 +68,18 @@ def compare(small: dict[str, Cost], large: dict[str, Cost], ratio_max: float) ->
     return [name for name, full in large.items() if full.cpu_ms > ratio_max * small[name].cpu_ms]
 
 
+def measure_start(platform: Platform) -> None:
+    with serving(platform) as costs:
+        for name, it in costs.items():
+            print(f"{name}: {it.cpu_ms:.0f} ms of CPU time in {it.wall_ms:.0f} ms")
+        print(f"peak memory: {platform.node.usage().peak_bytes / 1e6:.0f} MB")
+
+
 def run(options: argparse.Namespace, directory: Path) -> None:
     program, organisers = options.program.absolute(), max(1, round(200 * options.scale))
+    if options.start_only:
+        measure_start(filled(program, directory, organisers, options.events, options.orders))
+        return
     small, large = (
         filled(program, directory, organisers, options.events // it, options.orders) for it in (DATA_RATIO, 1)
     )
