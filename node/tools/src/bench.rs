@@ -53,7 +53,8 @@ resets between rounds.
 
 With --overload, each sale's queue holds twice --concurrency requests, and rejected requests are retried after \
 the delay that the node returns. Goodput is the throughput under overload as a percentage of the throughput \
-before it.
+before it. With --shed, the queues keep their default size and the nodes shed load by waiting time. The shop workload \
+always does so, and then measures only holds, through the shop and through the partner port's JSON.
 
 The queue workload fills a waiting room over packed streams and opens it. It then looks up positions on all \
 nodes over --sessions streams for --seconds, and watches positions on one node.
@@ -344,7 +345,7 @@ async fn run_workload(args: &Args) -> anyhow::Result<Output> {
 
 async fn run_sales_workload(args: &Args) -> anyhow::Result<Output> {
     let mut settings = args.settings()?;
-    if args.overload.is_some() {
+    if args.overload.is_some() && !args.shed {
         // Size the sale's queue so that the normal load fits with room to spare, but the multiplied load fills it.
         let sale = &mut settings.base.sale;
         sale.queue_commands = QUEUE_COMMANDS_MIN.max(2 * args.concurrency() as usize);

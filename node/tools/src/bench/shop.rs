@@ -1,6 +1,7 @@
 //! The `shop` workload: runs one `onsale shop` in front of the nodes. Visitors join a queue through it and wait, and
 //! its cached pages are compared with nginx serving the same bytes.
 
+mod overload;
 mod servers;
 pub(super) mod slots;
 
@@ -32,6 +33,9 @@ const MANY: usize = 100_000;
 const ROUNDS: usize = 3;
 
 pub async fn run(args: &Args) -> anyhow::Result<Output> {
+    if let Some(overloaded) = args.overloaded() {
+        return overload::run(args, &overloaded).await;
+    }
     let settings = args.settings()?;
     let executable = settings.executable.clone();
     eprintln!("starting {} nodes, workload shop", args.nodes);
