@@ -192,8 +192,8 @@ async fn grpc_call_with_several_addresses_as_its_authority_is_answered() {
     const HEADERS: u8 = 1;
     let node = TestNode::open(1, 1).await;
     let mut socket = Client::open(&node).await.socket;
-    // HPACK for POST, http, the path / and the authority.
-    let fields = b"\x83\x86\x84\x40\x0a:authority\x17127.0.0.1:1,127.0.0.1:2";
+    // HPACK for POST, http, the path /, the authority and the content type.
+    let fields = b"\x83\x86\x84\x40\x0a:authority\x17127.0.0.1:1,127.0.0.1:2\x5f\x10application/grpc";
     let mut request = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0".to_vec();
     request.extend([0, 0, fields.len() as u8, HEADERS, 5, 0, 0, 0, 1]);
     request.extend(fields);
@@ -206,4 +206,15 @@ async fn grpc_call_with_several_addresses_as_its_authority_is_answered() {
         socket.read_exact(&mut payload).await.unwrap();
     }
     assert_eq!(head[3], HEADERS);
+}
+
+#[tokio::test]
+async fn http2_post_without_a_content_type_is_refused() {
+    use tonic::codegen::{Service as _, http};
+
+    let node = TestNode::open(1, 1).await;
+    let mut channel = node.endpoint.connect().await.unwrap();
+    std::future::poll_fn(|cx| channel.poll_ready(cx)).await.unwrap();
+    let request = http::Request::post(HOLD).body(tonic::body::Body::empty()).unwrap();
+    assert_eq!(channel.call(request).await.unwrap().status(), 415);
 }

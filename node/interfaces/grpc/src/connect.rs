@@ -42,12 +42,9 @@ pub struct Connect {
     pub keyless_bytes_max: usize,
 }
 
-/// Returns whether an HTTP/2 request is gRPC. For compatibility, so is a POST without a content type.
+/// Returns whether an HTTP/2 request is gRPC.
 pub(crate) fn is_grpc(request: &Request<Incoming>) -> bool {
-    match request.headers().get(CONTENT_TYPE) {
-        Some(media) => media.as_bytes().starts_with(b"application/grpc"),
-        None => request.method() == hyper::Method::POST,
-    }
+    request.headers().get(CONTENT_TYPE).is_some_and(|media| media.as_bytes().starts_with(b"application/grpc"))
 }
 
 impl Connect {
