@@ -15,6 +15,7 @@
 //! | `fuzz` | `fuzz` | fuzzes parsers, with the same targets as `cargo fuzz` |
 //! | `load` | `load` | measures real nodes under overload and sustained load |
 //! | `bugs` | `bugs` | counts the seeds that the simulations need to detect deliberate bugs |
+//! | `watchdog` | | ends a simulation's process if it hangs |
 
 pub mod after_sale;
 #[cfg(feature = "bugs")]
@@ -30,3 +31,4 @@ pub mod product;
 mod provider;
 mod response;
 pub mod sim;
+pub mod watchdog;

@@ -16,6 +16,7 @@ use onsale_chaos_tests::sim::fault::Kind;
 use onsale_chaos_tests::sim::plan::Plan;
 use onsale_chaos_tests::sim::run::{RunResult, run};
 use onsale_chaos_tests::sim::summary::Summary;
+use onsale_chaos_tests::watchdog::{self, Ending};
 
 /// Simulate whole clusters deterministically, with network, disk, process and clock faults.
 #[derive(Parser)]
@@ -94,9 +95,8 @@ struct Args {
     child: bool,
 }
 
-/// A seed normally takes a few seconds.
-const SEED_TIMEOUT: Duration = Duration::from_secs(900);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// The CPU time after which a seed counts as an endless loop. A seed normally takes a few seconds.
+const SEED_CPU_MAX: Duration = Duration::from_secs(900);
 /// Precedes the statistics in a child's output.
 const STATS_PREFIX: &str = "figures ";
 /// Precedes the trace hash in a child's output.
@@ -245,14 +245,10 @@ fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
     // Drain both pipes while waiting, or the child would block once one is full.
     let stdout = spawn_reader(child.stdout.take());
     let stderr = spawn_reader(child.stderr.take());
-    let started = Instant::now();
-    let status = loop {
-        match child.try_wait()? {
-            Some(status) => break status,
-            None if started.elapsed() > SEED_TIMEOUT => child.kill()?,
-            None => {}
-        }
-        std::thread::sleep(POLL_INTERVAL);
+    let outcome = match watchdog::wait(&mut child, SEED_CPU_MAX)? {
+        Ending::Exited(status) => status.to_string(),
+        Ending::Looped => "it used up its CPU time".to_owned(),
+        Ending::Blocked => "its process is blocked".to_owned(),
     };
     let stdout = stdout.join().unwrap_or_default();
     // The child prints its report, its trace hash and its statistics in that order. Split them off from the end.
@@ -265,7 +261,7 @@ fn run_child(args: &Args, seed: u64) -> std::io::Result<ChildOutput> {
     let summary = Summary::decode(stats);
     if summary.is_none() {
         let reason = stderr.join().unwrap_or_default();
-        text.push_str(&format!("--- seed {seed} FAILED: {status}, without statistics: {reason}\n"));
+        text.push_str(&format!("--- seed {seed} FAILED: {outcome}, without statistics: {reason}\n"));
     }
     Ok(ChildOutput { text, trace, summary })
 }

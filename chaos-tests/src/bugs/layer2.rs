@@ -1,14 +1,14 @@
 //! The deliberate bugs in waiting rooms, payments, replication, storage, actors and the gateway, which the cluster
 //! simulation must detect.
 //!
-//! Each seed runs in its own process with a timeout. Some bugs hang or abort the process, and either counts as a
+//! Each seed runs in its own process, under a watchdog. Some bugs hang or abort the process, and either counts as a
 //! detection.
 
 mod tune;
 
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use onsale_actors::bugs::Bug as Actors;
 use onsale_auth::bugs::Bug as Gateway;
@@ -19,9 +19,10 @@ use crate::bugs::{BugState, Case};
 use crate::sim::fault::Kind;
 use crate::sim::plan::Plan;
 use crate::sim::run::run_after;
+use crate::watchdog::{self, Ending};
 
-/// The wall-clock limit of one run.
-const TIMEOUT: Duration = Duration::from_secs(90);
+/// The CPU time after which a run counts as an endless loop.
+const CPU_MAX: Duration = Duration::from_secs(90);
 
 /// The prefix of `Case::layer` when every sale has a waiting room.
 pub const ROOMS: &str = "cluster by seed, waiting rooms";
@@ -222,19 +223,13 @@ fn run_child(executable: &Path, name: &str, seed: u64) -> Option<String> {
     command.args(["--hunt", name, "--seed", &seed.to_string()]);
     let spawned = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
     let mut child = spawned.unwrap_or_else(|error| panic!("{}: {error}", executable.display()));
-    let started = Instant::now();
-    while started.elapsed() < TIMEOUT && !matches!(child.try_wait(), Ok(Some(_))) {
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    if matches!(child.try_wait(), Ok(None)) {
-        // Errors are ignored, because the child may have just exited.
-        child.kill().ok();
-        child.wait().ok();
-        return Some("the run timed out".to_owned());
-    }
-    let output = child.wait_with_output().ok()?;
-    if !output.status.success() {
-        return Some("the run's process crashed".to_owned());
+    let ending = watchdog::wait(&mut child, CPU_MAX).expect("the run's process can be watched");
+    let output = child.wait_with_output().expect("the run's output is readable");
+    match ending {
+        Ending::Exited(status) if status.success() => {}
+        Ending::Exited(_) => return Some("the run's process crashed".to_owned()),
+        Ending::Looped => return Some("the run used up its CPU time".to_owned()),
+        Ending::Blocked => return Some("the run's process is blocked".to_owned()),
     }
     let stdout = String::from_utf8_lossy(&output.stdout);
     let stdout = stdout.trim();
