@@ -1,6 +1,5 @@
 //! Takes a node through its migration. After a crash it starts again from the top, and skips what is done.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,19 +22,10 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const JOB_TIMEOUT: Duration = Duration::from_secs(60);
 const JOBS_AT_ONCE: usize = 16;
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 enum Job {
     Event(SaleId),
     Organiser(String),
-}
-
-impl fmt::Debug for Job {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Job::Event(id) => write!(formatter, "Event({id})"),
-            Job::Organiser(name) => write!(formatter, "Organiser({name:?})"),
-        }
-    }
 }
 
 impl PlatformAdmin {
