@@ -9,6 +9,7 @@ use std::task::{Context, Poll};
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use onsale_connections::{Activity, Admitted};
 use onsale_map::NodeId;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
@@ -32,11 +33,18 @@ pub enum ClientIdentity {
 pub struct InboundConnection {
     pub io: Box<dyn Io>,
     pub certified: ClientIdentity,
+    /// Tells the listener's budget which calls are in progress.
+    pub activity: Activity,
 }
 
 impl InboundConnection {
     pub fn plain(io: impl Io) -> InboundConnection {
-        InboundConnection { io: Box::new(io), certified: ClientIdentity::Nobody }
+        InboundConnection { io: Box::new(io), certified: ClientIdentity::Nobody, activity: Activity::default() }
+    }
+
+    pub fn admitted(io: Admitted<impl Io>) -> InboundConnection {
+        let activity = io.activity();
+        InboundConnection { activity, ..InboundConnection::plain(io) }
     }
 }
 

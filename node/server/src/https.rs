@@ -89,8 +89,7 @@ pub fn start(
     let hosts = Arc::new(Hosts::load(https.hosts(config)?, &store));
     let acme = Arc::new(Acme::new(https, store).context("https.acme_ca_cert")?);
     let console = listen("127.0.0.1:0")?;
-    let mut settings = config.shop.settings()?;
-    crate::shop::limit_connections(&mut settings);
+    let settings = config.shop.settings()?;
     let sites = Arc::new(Sites { hosts: Arc::clone(&hosts), shop, settings, console: console.local_addr()? });
     let mut tls = ServerConfig::builder_with_provider(onsale_tls::cryptography())
         .with_safe_default_protocol_versions()?

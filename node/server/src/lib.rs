@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! commands ── startup ──┬── services   the selling engine, on injected components; the simulation starts it too
+//!     │                 ├── budgets    limits the connections of partners and peers
 //!     │                 ├── founding   refuses to create a cluster that nobody asked for
 //!     │                 ├── joining    joins a cluster, or creates the first operator key
 //!     │                 ├── https      serves the public ports, with certificates from ACME
@@ -11,6 +12,7 @@
 
 mod allocator;
 pub mod backup_keys;
+pub mod budgets;
 pub mod commands;
 pub mod config;
 mod core_dumps;

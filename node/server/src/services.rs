@@ -16,6 +16,7 @@ use onsale_auth::risk::RiskScorer;
 use onsale_cluster::components::{Components, InboundConnection};
 use onsale_cluster::machine::Machines;
 use onsale_cluster::{Cluster, SalesStop};
+use onsale_connections::Budget;
 use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
@@ -35,6 +36,7 @@ use prometheus::Registry;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
+use crate::budgets::{self, Budgets};
 use crate::task::spawn;
 
 #[derive(Clone, Debug, Default)]
@@ -48,6 +50,8 @@ pub struct Settings {
     pub faults: Faults,
     /// The `host:port` of the partner API.
     pub partner_address: String,
+    /// Limits the connections of partners and peers. A simulated network has no files to run out of.
+    pub budgets: Option<Budgets>,
     pub tls: Option<Arc<Tls>>,
     /// The trusted OpenID Connect providers.
     pub issuers: Arc<Issuers>,
@@ -106,6 +110,7 @@ impl Engine {
             tracing,
             faults,
             partner_address,
+            budgets,
             tls,
             issuers,
             master,
@@ -144,7 +149,7 @@ impl Engine {
             Forwarding::add_to(routes, Forwarding::service(Arc::clone(&router) as _, &gateway_config, tracer.clone()));
         let cluster = start(
             cluster_config,
-            peer_components(components, tls.as_ref()),
+            peer_components(components, budgets.as_ref().map(|it| &it.peers), tls.as_ref()),
             machines(Arc::clone(&sales)),
             peers,
             registry,
@@ -184,8 +189,7 @@ impl Engine {
         // the OIDC issuers.
         let authenticator = Authenticator::new(Arc::clone(&router) as _).with_issuers(issuers);
         let (close_streams, shutdown) = watch::channel(false);
-        let incoming = components
-            .net
+        let incoming = budgets::limit(&components.net, budgets.as_ref().map(|it| &it.partners))
             .listen(&partner_address)
             .await
             .with_context(|| format!("cannot listen on node.partner_address {partner_address}"))?;
@@ -231,8 +235,8 @@ impl Engine {
 }
 
 /// Returns the components for peer traffic, whose network uses TLS if that is configured.
-fn peer_components(components: &Components, tls: Option<&Arc<Tls>>) -> Components {
-    let net = Arc::clone(&components.net);
+fn peer_components(components: &Components, budget: Option<&Budget>, tls: Option<&Arc<Tls>>) -> Components {
+    let net = budgets::limit(&components.net, budget);
     Components {
         net: match tls {
             Some(tls) => tls.wrap_peer_net(net),

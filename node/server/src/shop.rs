@@ -14,7 +14,6 @@ use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
 use onsale_cluster::components::Io;
 pub use onsale_cluster::socket::listen;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tonic::transport::{Channel, Endpoint, Uri};
 
 /// Opens a connection to a node's partner API.
@@ -37,12 +36,4 @@ pub(crate) fn print_url(settings: &mut onsale_shop::Config, scheme: &str, addres
         settings.public_url = format!("{scheme}://{address}");
     }
     println!("onsale: shop: {}", settings.public_url);
-}
-
-/// Raises the open-file limit, and caps the shop's connections at half of it, so that visitors cannot starve the log.
-pub(crate) fn limit_connections(settings: &mut onsale_shop::Config) {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    settings.connections_max = settings.connections_max.min((files / 2) as usize);
 }

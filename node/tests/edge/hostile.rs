@@ -158,3 +158,40 @@ async fn login_flood_is_throttled_while_others_can_buy() {
     assert_eq!(held, 50);
     assert!(!node.log().contains("a guessed password"));
 }
+
+#[test]
+fn idle_connections_leave_room_for_calls_and_probes() {
+    const FILES: usize = 256;
+    let directory = tempfile::tempdir().unwrap();
+    let program = directory.path().join("onsale");
+    // Another process writes the script. A file that this one had open could be inherited, and then not be executed.
+    let script = format!("#!/bin/sh\nulimit -n {FILES}\nexec '{}' \"$@\"", crate::support::program::ONSALE);
+    let write = r#"printf '%s\n' "$1" > "$0" && chmod +x "$0""#;
+    assert!(std::process::Command::new("sh").args(["-c", write]).arg(&program).arg(script).status().unwrap().success());
+    let local = crate::support::nodes::start_program(&program, 1, onsale_server::config::Config::default());
+    let node = &local.nodes()[0];
+    let send = |address: &str, request: &str| {
+        let mut stream = TcpStream::connect(address).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+        stream.write_all(format!("{request} HTTP/1.1\r\nhost: a\r\n\r\n").as_bytes()).unwrap();
+        stream
+    };
+    let status = |stream: &mut TcpStream| {
+        let mut line = [0; 12];
+        stream.read_exact(&mut line).unwrap();
+        String::from_utf8_lossy(&line[9..]).into_owned()
+    };
+    // Every request is answered, although no client closes its connection, and they are more than the node has files.
+    let mut open = Vec::new();
+    for (address, request, count, expected) in
+        [(&node.partner_address, "GET /", FILES, "404"), (&node.http_address, "GET /healthz", FILES / 8, "200")]
+    {
+        for _ in 0..count {
+            let mut stream = send(address, request);
+            assert_eq!(status(&mut stream), expected);
+            open.push(stream);
+        }
+    }
+    local.api().create_partner("Shop").unwrap();
+    assert!(!std::fs::read_to_string(&node.log).unwrap().contains("Too many open files"));
+}

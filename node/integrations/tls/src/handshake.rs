@@ -53,6 +53,7 @@ impl Tls {
 
     /// Performs the handshake, and returns the decrypted connection with the identity from the client's certificate.
     pub async fn accept(&self, listener: Listener, accepted: InboundConnection) -> io::Result<InboundConnection> {
+        let activity = accepted.activity.clone();
         let result = tokio::time::timeout(TIMEOUT, self.handshake(listener, accepted)).await;
         let result = result.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
         if let Err(error) = &result
@@ -62,7 +63,7 @@ impl Tls {
             self.refused.fetch_add(1, Ordering::Relaxed);
             tracing::warn!(?listener, why = explain(error), "a connection was refused");
         }
-        result
+        result.map(|decrypted| InboundConnection { activity, ..decrypted })
     }
 
     async fn handshake(&self, listener: Listener, mut accepted: InboundConnection) -> io::Result<InboundConnection> {
@@ -82,8 +83,8 @@ impl Tls {
         };
         let stream = TlsAcceptor::from(Arc::clone(config)).accept(io).await?;
         let chain = stream.get_ref().1.peer_certificates();
-        let certified = chain.and_then(|chain| chain.first()).map(identity);
-        Ok(InboundConnection { io: Box::new(stream), certified: certified.unwrap_or(ClientIdentity::Nobody) })
+        let certified = chain.and_then(|chain| chain.first()).map_or(ClientIdentity::Nobody, identity);
+        Ok(InboundConnection { certified, ..InboundConnection::plain(stream) })
     }
 
     async fn accept_plain(&self, listener: Listener, mut io: Peeked) -> io::Result<InboundConnection> {

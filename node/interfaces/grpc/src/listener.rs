@@ -19,6 +19,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use onsale_cluster::components::{ClientIdentity, InboundConnection};
+use onsale_connections::{Call, ResponseBody};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tonic::Status;
@@ -42,6 +43,8 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an HTTP/1.1 connection waits for a request's head. It exceeds the minute for which proxies usually keep an
 /// idle connection, so that they close it first.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(65);
+/// How long an HTTP/2 connection may have no call. Clients reconnect by themselves when they are asked to close it.
+const HTTP2_IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 const HEAD_BYTES_MAX: usize = 32 << 10;
 
 /// Serves each connection with a clone of `service`, which must always be ready. Stops accepting at shutdown, and
@@ -102,14 +105,17 @@ where
     let (service, certified) = (RefCell::new(service), io.io.certified.clone());
     let executor = Executor::default();
     let call_executor = executor.clone();
+    let (activity, call_activity) = (io.io.activity.clone(), io.io.activity.clone());
+    activity.ignore_writes();
     let calls = service_fn(move |mut request: Request<Incoming>| {
         add_identity(&mut request, &certified);
+        let call = call_activity.begin_call();
         if !is_grpc(&request) {
-            return Either::Right(connect.serve(request));
+            return Either::Right(tracked(call, connect.serve(request)));
         }
         call_executor.set_next_is_short(Method::from_path(request.uri().path()).is_short());
         let limit = deadline::header_timeout(request.headers());
-        Either::Left(with_timeout(limit, service.borrow_mut().call(request)))
+        Either::Left(tracked(call, with_timeout(limit, service.borrow_mut().call(request))))
     });
     let http = http2_builder(streams_max, executor.clone());
     let connection = http.serve_connection(TokioIo::new(io), calls);
@@ -119,6 +125,7 @@ where
             biased;
             _ = close_signal.changed() => connection.as_mut().graceful_shutdown(),
             result = &mut connection => return result,
+            () = activity.idle_for(HTTP2_IDLE_TIMEOUT) => connection.as_mut().graceful_shutdown(),
         }
         connection.await
     }))
@@ -129,10 +136,10 @@ fn serve_http1(
     connect: Connect,
     mut close_signal: watch::Receiver<()>,
 ) -> BoxFuture<'static, hyper::Result<()>> {
-    let certified = io.io.certified.clone();
+    let (certified, activity) = (io.io.certified.clone(), io.io.activity.clone());
     let calls = service_fn(move |mut request: Request<Incoming>| {
         add_identity(&mut request, &certified);
-        connect.serve(request)
+        tracked(activity.begin_call(), connect.serve(request))
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -148,6 +155,14 @@ fn serve_http1(
         }
         connection.await
     })
+}
+
+/// Keeps the connection in use until the response has ended, so that no call or stream is closed to make room.
+fn tracked<F>(call: Call, response: F) -> impl Future<Output = Result<Response<ResponseBody<Body>>, Infallible>>
+where
+    F: Future<Output = Result<Response<Body>, Infallible>>,
+{
+    response.map(move |result| result.map(|response| response.map(|body| call.with_body(body))))
 }
 
 fn add_identity(request: &mut Request<Incoming>, certified: &ClientIdentity) {

@@ -47,6 +47,7 @@ use std::time::Duration;
 use actix_web::dev::{Server, ServerHandle};
 use actix_web::web;
 use onsale_cluster::socket::listen;
+use onsale_connections::{Budget, Port};
 use onsale_engine::trace::Tracer;
 use onsale_platform::Subjects;
 use onsale_tls::Tls;
@@ -110,19 +111,24 @@ impl Http {
             settings.seed,
         )?);
         routes::handlers().assert_complete_with(&app.routes);
-        let mut server =
-            Server::build().workers(settings.workers).disable_signals().shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
+        let budget = Budget::new(Port::Http);
+        let mut server = Server::build()
+            .workers(settings.workers)
+            // The workers accept a few more than the budget. Those wait for a place, and make idle connections close.
+            .max_concurrent_connections(budget.capacity() / settings.workers + 2)
+            .disable_signals()
+            .shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
         let shutdown = server.graceful_shutdown_signal();
         let decrypted = decrypted.map(|listener| (listener, None));
         for (listener, tls) in decrypted.into_iter().chain([(listener, settings.tls)]) {
-            let (app, shutdown) = (web::Data::clone(&app), shutdown.clone());
+            let (app, shutdown, budget) = (web::Data::clone(&app), shutdown.clone(), budget.clone());
             let service = move || {
                 let shutdown = shutdown.clone();
                 let on_shutdown = move || {
                     let shutdown = shutdown.clone();
                     async move { shutdown.notified().await }
                 };
-                listener::service(web::Data::clone(&app), tls.clone(), on_shutdown)
+                listener::service(web::Data::clone(&app), budget.clone(), tls.clone(), on_shutdown)
             };
             server = server.listen("http", listener, service).map_err(bind_error)?;
         }

@@ -1,17 +1,22 @@
-//! Builds the actix-web service for incoming connections, with optional TLS.
+//! Builds the actix-web service for incoming connections, with their budget and optional TLS.
 
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use actix_http::error::DispatchError;
 use actix_http::{Extensions, HttpService, KeepAlive, Protocol};
 use actix_service::{IntoServiceFactory as _, ServiceFactory, ServiceFactoryExt as _, fn_service, map_config};
-use actix_web::dev::{AppConfig, Service as _};
-use actix_web::web::Data;
+use actix_web::body::{BodySize, BoxBody, MessageBody};
+use actix_web::dev::{AppConfig, Service as _, ServiceResponse};
+use actix_web::web::{Bytes, Data};
 use actix_web::{App, Error};
+use futures::TryFutureExt as _;
 use futures::future::Either;
 use onsale_cluster::components::InboundConnection;
+use onsale_connections::{Activity, Budget, Call};
 use onsale_tls::{Listener, Tls};
 use tokio::net::TcpStream;
 
@@ -25,6 +30,7 @@ const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Returns the service for one worker. Idle connections close when the future from `on_shutdown` resolves.
 pub fn service<F, Fut>(
     app: Data<AppState>,
+    budget: Budget,
     tls: Option<Arc<Tls>>,
     on_shutdown: F,
 ) -> impl ServiceFactory<TcpStream, Config = (), Response = (), Error = DispatchError, InitError = ()>
@@ -34,14 +40,18 @@ where
 {
     let metrics = app.metrics.clone();
     let app = App::new().app_data(app).configure(routes::configure);
+    let stream_budget = budget.clone();
     let app = app
-        .wrap_fn(|request, router| {
+        .wrap_fn(move |request, router| {
+            let (call, budget) = (request.conn_data::<Activity>().map(Activity::begin_call), stream_budget.clone());
             // Payment webhooks are frequent, so they bypass the router.
-            if payments::is_plain_webhook(&request) {
+            let response = if payments::is_plain_webhook(&request) {
                 Either::Left(Box::pin(payments::serve_webhook(request)))
             } else {
                 Either::Right(router.call(request))
-            }
+            };
+            // A stream that begins among the last places may be closed again, so that probes always find room.
+            response.map_ok(move |response| with_call(response, call.filter(|_| !budget.is_crowded())))
         })
         .into_factory()
         .map_err(|error: Error| error.error_response());
@@ -54,20 +64,48 @@ where
             // The guard is dropped with the connection.
             connection.insert(metrics.observe_connect());
             connection.insert(accepted.certified.clone());
+            connection.insert(accepted.activity.clone());
         })
         .finish(map_config(app, |()| AppConfig::default()));
-    fn_service(move |stream| handshake(stream, tls.clone())).and_then(http)
+    fn_service(move |stream| handshake(stream, budget.clone(), tls.clone())).and_then(http)
 }
 
 async fn handshake(
     stream: TcpStream,
+    budget: Budget,
     tls: Option<Arc<Tls>>,
 ) -> Result<(InboundConnection, Protocol, Option<SocketAddr>), DispatchError> {
     let peer = stream.peer_addr().ok();
-    let accepted = InboundConnection::plain(stream);
+    let accepted = InboundConnection::admitted(budget.admit(stream).await);
     let accepted = match tls {
         Some(tls) => tls.accept(Listener::Http, accepted).await?,
         None => accepted,
     };
     Ok((accepted, Protocol::Http1, peer))
+}
+
+/// Continues a call while its response streams.
+fn with_call(response: ServiceResponse, call: Option<Call>) -> ServiceResponse {
+    response.map_body(|_, body| match call {
+        Some(call) if body.size() == BodySize::Stream => BoxBody::new(Streaming { body, call }),
+        _ => body,
+    })
+}
+
+struct Streaming {
+    body: BoxBody,
+    call: Call,
+}
+
+impl MessageBody for Streaming {
+    type Error = <BoxBody as MessageBody>::Error;
+
+    fn size(&self) -> BodySize {
+        self.body.size()
+    }
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Bytes, Self::Error>>> {
+        let polled = Pin::new(&mut self.body).poll_next(cx);
+        self.call.observe(polled)
+    }
 }

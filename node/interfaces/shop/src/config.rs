@@ -20,7 +20,7 @@ pub struct Config {
     pub trusted_proxies: Vec<IpNet>,
     /// Multiplies every rate limit. Zero disables the limits.
     pub limit_factor: u32,
-    /// The maximum number of open connections.
+    /// The maximum number of open connections, unless the limit of open files allows fewer.
     pub connections_max: usize,
 }
 

@@ -1,5 +1,5 @@
-//! Accepts the HTTP/1.1 connections of a public port, and limits their number and lifetime. The shop and a node's
-//! built-in HTTPS both use it.
+//! Accepts the HTTP/1.1 connections of a public port, within its budget, and limits their lifetime. The shop and a
+//! node's built-in HTTPS both use it.
 
 use std::convert::Infallible;
 use std::error::Error;
@@ -15,6 +15,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use onsale_connections::{Admitted, Budget, Port};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -28,7 +29,7 @@ const HEAD_BYTES_MAX: usize = 32 << 10;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Longer than the minute for which most proxies and CDNs keep an idle connection.
 const PROXY_IDLE_TIMEOUT: Duration = Duration::from_secs(75);
-/// Ends the connection of a client that never reads its response.
+/// Ends the connection of a client that reads its response very slowly.
 const LIFETIME: Duration = Duration::from_secs(600);
 
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -36,14 +37,15 @@ pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
 /// Performs the TLS handshake of a new connection.
-pub type Handshake = Arc<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
+pub type Handshake =
+    Arc<dyn Fn(Admitted<TcpStream>) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
 
 pub struct Listener<'a> {
     pub socket: TcpListener,
     pub tls: Option<Handshake>,
-    /// Has the trusted proxies, and the limit for each client.
+    /// Has the trusted proxies, and the limits for all clients and for each.
     pub config: &'a Config,
-    pub connections_max: usize,
+    pub port: Port,
     pub allows_keep_alive: bool,
     /// How long a connection that is closing may take for its current response.
     pub last_response_timeout: Duration,
@@ -59,18 +61,18 @@ impl<'a> Listener<'a> {
     ) -> BoxFuture<'a, JoinSet<()>>
     where
         F: Future<Output = Response<B>> + Send + 'static,
-        B: Body<Data: Send, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
+        B: Body<Data: Send, Error: Into<Box<dyn Error + Send + Sync>>> + Send + Unpin + 'static,
     {
         Box::pin(async move {
             // Dropping the sender tells every connection to close.
             let (_running, stopping) = watch::channel(());
             let (clients, mut tasks) = (Arc::new(OpenConnections::default()), JoinSet::new());
+            let budget = Budget::at_most(self.port, self.config.connections_max);
             loop {
-                let open = tasks.len();
                 let accepted = tokio::select! {
                     () = &mut stop => return tasks,
                     Some(_) = tasks.join_next() => continue,
-                    accepted = self.socket.accept(), if open < self.connections_max => accepted,
+                    accepted = self.socket.accept() => accepted,
                 };
                 let (stream, peer) = match accepted {
                     Ok((stream, peer)) => (stream, peer.ip().to_canonical()),
@@ -83,10 +85,15 @@ impl<'a> Listener<'a> {
                 let Some(guard) = ConnectionGuard::admit(Arc::clone(&clients), peer, self.config) else {
                     continue;
                 };
+                let _ = stream.set_nodelay(true);
+                let stream = tokio::select! {
+                    () = &mut stop => return tasks,
+                    admitted = budget.admit(stream) => admitted,
+                };
                 let accepted = Accepted {
                     _guard: guard,
                     tls: self.tls.clone(),
-                    http: self.http_settings(peer, open),
+                    http: self.http_settings(peer, &budget),
                     last_response_timeout: self.last_response_timeout,
                     stopping: stopping.clone(),
                 };
@@ -96,11 +103,11 @@ impl<'a> Listener<'a> {
         })
     }
 
-    fn http_settings(&self, peer: IpAddr, open: usize) -> http1::Builder {
+    fn http_settings(&self, peer: IpAddr, budget: &Budget) -> http1::Builder {
         let is_proxy = address::is_trusted(peer, &self.config.trusted_proxies);
         let mut http = http1::Builder::new();
-        // Idle connections must not take the last slots, or new clients would wait for them to time out.
-        http.keep_alive(self.allows_keep_alive && open < self.connections_max / 4 * 3)
+        // The last places serve one request each, so that clients who keep calling cannot shut out new ones.
+        http.keep_alive(self.allows_keep_alive && !budget.is_crowded())
             .timer(TokioTimer::new())
             .header_read_timeout(if is_proxy { PROXY_IDLE_TIMEOUT } else { IDLE_TIMEOUT })
             .max_buf_size(HEAD_BYTES_MAX);
@@ -117,12 +124,12 @@ struct Accepted {
 }
 
 impl Accepted {
-    async fn serve<F, B>(mut self, stream: TcpStream, respond: impl Fn(Request<Incoming>) -> F)
+    async fn serve<F, B>(mut self, stream: Admitted<TcpStream>, respond: impl Fn(Request<Incoming>) -> F)
     where
         F: Future<Output = Response<B>>,
-        B: Body<Error: Into<Box<dyn Error + Send + Sync>>> + 'static,
+        B: Body<Error: Into<Box<dyn Error + Send + Sync>>> + Unpin + 'static,
     {
-        let _ = stream.set_nodelay(true);
+        let activity = stream.activity();
         let stream: Box<dyn Connection> = match &self.tls {
             Some(handshake) => match timeout(IDLE_TIMEOUT, handshake(stream)).await {
                 Ok(Ok(stream)) => stream,
@@ -130,7 +137,10 @@ impl Accepted {
             },
             None => Box::new(stream),
         };
-        let service = service_fn(move |request| respond(request).map(Ok::<_, Infallible>));
+        let service = service_fn(move |request| {
+            let call = activity.begin_call();
+            respond(request).map(move |response| Ok::<_, Infallible>(response.map(|body| call.with_body(body))))
+        });
         let connection = self.http.serve_connection(TokioIo::new(stream), service);
         let mut connection = std::pin::pin!(connection);
         tokio::select! {

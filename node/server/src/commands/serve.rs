@@ -25,6 +25,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     config.http.metrics_need_key |= config.https.enabled;
     let logs = Logs::start(&config.node.log_settings())?;
     disable_huge_pages();
+    onsale_connections::raise_file_limit();
     // The single-threaded runtime needs no cross-thread wake-ups and runs tasks in order, so responses are batched.
     let mut builder = if config.node.threads == 1 {
         tokio::runtime::Builder::new_current_thread()

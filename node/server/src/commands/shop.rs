@@ -10,6 +10,7 @@ use onsale_admin::logging::Logs;
 use onsale_api::setting::check_address;
 use onsale_cluster::components::Net;
 use onsale_cluster::production::Tcp;
+use onsale_connections::Port;
 use onsale_engine::privacy::MasterKeyFile;
 use onsale_proto::channel::v1::ListPassKeysRequest;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
@@ -113,6 +114,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     };
     onsale_shop::install_translations(&super::languages::load(directory)?);
     super::serve::disable_huge_pages();
+    onsale_connections::raise_file_limit();
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     runtime.spawn(logs.report_dropped_lines());
     runtime.block_on(serve(&args, &config.shop.address, settings))
@@ -132,14 +134,13 @@ async fn serve(args: &Args, address: &str, mut settings: onsale_shop::Config) ->
         spawn(shop::metrics::serve(socket, registry.clone()));
     }
     check_api_key(args, &settings).await?;
-    shop::limit_connections(&mut settings);
     crate::core_dumps::forbid();
     let is_public_url = !settings.public_url.is_empty();
     shop::print_url(&mut settings, "http", address);
     shop::email_links::keep_announcing(&settings, is_public_url)?;
     let server = onsale_shop::Server::new(settings, &registry).map_err(anyhow::Error::msg)?;
     let shutdown = async move { signals.next().await }.boxed();
-    server.serve(listener, None, shutdown).await;
+    server.serve(listener, Port::StandaloneShop, None, shutdown).await;
     Ok(())
 }
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use onsale_connections::Port;
 use onsale_shop::{Connection, Handshake, Listener};
-use rustix::process::{Resource, getrlimit};
 use rustls::ServerConfig;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -23,14 +23,12 @@ pub(super) async fn serve(
     sites: Arc<Sites>,
     mut stopping: watch::Receiver<bool>,
 ) {
-    // A connection to the console takes three files, and one to port 80 a fourth. Half remain for the log.
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     let is_secure = tls.is_some();
     let listener = Listener {
         socket,
         tls: tls.map(handshake),
         config: &sites.settings,
-        connections_max: sites.settings.connections_max.min((files / 8) as usize),
+        port: if is_secure { Port::Https } else { Port::Redirects },
         allows_keep_alive: is_secure,
         last_response_timeout: LAST_RESPONSE_TIMEOUT,
     };

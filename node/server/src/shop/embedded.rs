@@ -13,6 +13,7 @@ use futures::FutureExt as _;
 use onsale_admin::ShopLinks;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::{InboundConnection, Io};
+use onsale_connections::{Admitted, Port};
 use onsale_platform::Subjects;
 use onsale_shop::{Connection, Handshake, Server, StartupState};
 use onsale_tls::{Listener, Tls};
@@ -164,7 +165,6 @@ impl Node {
         for _ in 0..CONNECTIONS {
             settings.nodes.push(channel("localhost", self.dial())?);
         }
-        super::limit_connections(&mut settings);
         let (admin, api_key) = (Arc::clone(&self.admin), settings.api_key.clone());
         let server = Server::start(settings, starting).map_err(anyhow::Error::msg)?;
         let mut stopping = self.stopping.clone();
@@ -183,7 +183,7 @@ impl Node {
         let running = self.running.clone();
         running.send_replace(Some(server.clone()));
         let stop = stop.map(move |()| drop(running.send_replace(None)));
-        server.serve(listener, self.handshake(), stop.boxed()).await;
+        server.serve(listener, Port::Shop, self.handshake(), stop.boxed()).await;
         Ok(())
     }
 
@@ -230,7 +230,7 @@ impl Node {
 
     fn handshake(&self) -> Option<Handshake> {
         let tls = self.tls.clone()?;
-        Some(Arc::new(move |stream| {
+        Some(Arc::new(move |stream: Admitted<TcpStream>| {
             accept(Some(Arc::clone(&tls)), stream)
                 .map(|result| result.map(|it| Box::new(it) as Box<dyn Connection>))
                 .boxed()
@@ -245,7 +245,7 @@ async fn connect(in_process: mpsc::Sender<InboundConnection>) -> io::Result<Box<
 }
 
 /// Performs the TLS handshake, if TLS is on.
-async fn accept(tls: Option<Arc<Tls>>, stream: TcpStream) -> io::Result<InboundConnection> {
+async fn accept(tls: Option<Arc<Tls>>, stream: impl Io) -> io::Result<InboundConnection> {
     match tls {
         Some(tls) => tls.accept(Listener::Http, InboundConnection::plain(stream)).await,
         None => Ok(InboundConnection::plain(stream)),

@@ -96,6 +96,7 @@ pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -
             ..onsale_grpc::Config::from(&config.partner)
         },
         partner_address: config.node.partner_address.clone(),
+        budgets: Some(crate::budgets::Budgets::of_process()),
         tracing: trace::Settings::from(&config.trace),
         faults: Faults::default(),
         gateway: gateway::Config {

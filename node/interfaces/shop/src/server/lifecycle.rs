@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use onsale_connections::Port;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 
@@ -20,6 +21,7 @@ impl Server {
     pub fn serve(
         &self,
         socket: TcpListener,
+        port: Port,
         tls: Option<Handshake>,
         stop: BoxFuture<'static, ()>,
     ) -> BoxFuture<'static, ()> {
@@ -34,7 +36,7 @@ impl Server {
                 socket,
                 tls,
                 config: shop.config(),
-                connections_max: shop.config().connections_max,
+                port,
                 allows_keep_alive: true,
                 last_response_timeout: LAST_RESPONSE_TIMEOUT,
             };

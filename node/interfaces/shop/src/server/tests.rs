@@ -64,7 +64,7 @@ impl Fixture {
         let server = Server::with_routes(config, StartupState::new(&registry).unwrap(), &SAMPLES).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        tokio::spawn(server.serve(listener, None, std::future::pending().boxed()));
+        tokio::spawn(server.serve(listener, onsale_connections::Port::Shop, None, std::future::pending().boxed()));
         Fixture { address, registry, server, _silent_node: node }
     }
 
@@ -251,6 +251,20 @@ async fn idle_connections_leave_room_for_newcomers() {
         assert_eq!(head.contains("connection: close"), number > 3, "{head}");
         open.push(stream);
     }
+}
+
+#[tokio::test]
+async fn silent_connections_give_way_to_a_request() {
+    let shop = Fixture::start().await;
+    let mut silent = Vec::new();
+    for _ in 0..4 {
+        silent.push(TcpStream::connect(shop.address).await.unwrap());
+    }
+    assert_eq!(status_of(&shop.send("GET /en", "", "").await), "200");
+    // Only the oldest had to go. A time limit would have ended them all.
+    assert_eq!(silent[0].read(&mut [0]).await.unwrap(), 0);
+    silent[3].write_all(b"HEAD /en HTTP/1.1\r\nhost: inner\r\n\r\n").await.unwrap();
+    assert_eq!(silent[3].read_u8().await.unwrap(), b'H');
 }
 
 #[tokio::test]
