@@ -188,6 +188,24 @@ async fn large_response_is_compressed_on_request() {
 }
 
 #[tokio::test]
+async fn repeated_seat_map_keeps_its_encoding_and_needs_a_key() {
+    let node = TestNode::open(2_000, 1).await;
+    let mut client = Client::open(&node).await;
+    let path = "/onsale.channel.v1.CatalogueService/GetSeatMap";
+    let request = json!({ "event_id": EVENT }).to_string().into_bytes();
+    let first = client.post(path, "", &request).await.json(200);
+    for _ in 0..2 {
+        assert_eq!(client.post(path, "", &request).await.json(200), first);
+        let compressed = client.post(path, "accept-encoding: gzip", &request).await;
+        assert!(compressed.head.contains("content-encoding: gzip"));
+        assert_eq!(serde_json::from_reader::<_, Value>(GzDecoder::new(&*compressed.body)).unwrap(), first);
+        let plain = client.post(&format!("{path}?style=plain"), "", &request).await.json(200);
+        assert!(plain["seat_map"].is_object() && first["seatMap"].is_object());
+    }
+    client.post(path, "authorization: Bearer wrong", &request).await.json(401);
+}
+
+#[tokio::test]
 async fn grpc_call_with_several_addresses_as_its_authority_is_answered() {
     const HEADERS: u8 = 1;
     let node = TestNode::open(1, 1).await;

@@ -4,6 +4,7 @@
 //! it, which is after the guard has admitted the call. See <https://connectrpc.com/docs/protocol>.
 
 mod body;
+mod cache;
 mod error;
 
 use std::convert::Infallible;
@@ -22,7 +23,7 @@ use tonic::{Code, Status};
 use tower::Service as _;
 use tower::util::BoxCloneSyncService;
 
-use self::body::{Codec, Format, Upload};
+use self::body::{Codec, ConvertedSeatMaps, Format, Upload};
 use crate::deadline::TIMEOUT_MS_MAX;
 use crate::json::{self, Style};
 use crate::metrics::Method;
@@ -40,6 +41,7 @@ pub struct Connect {
     pub bytes_max: usize,
     /// The limit for a health check, which needs no API key.
     pub keyless_bytes_max: usize,
+    pub seat_maps: ConvertedSeatMaps,
 }
 
 /// Returns whether an HTTP/2 request is gRPC.
@@ -71,7 +73,8 @@ impl Connect {
             return Err(error::respond(Status::with_details(Code::DeadlineExceeded, unknown.message(), details)));
         };
         let (head, body) = response.into_parts();
-        let mut response = translate_response(&head.headers, body, output).await.unwrap_or_else(error::respond);
+        let mut response =
+            translate_response(&head.headers, body, output, &self.seat_maps).await.unwrap_or_else(error::respond);
         for (name, value) in &head.headers {
             if !name.as_str().starts_with("grpc-") && !name.as_str().starts_with("content-") {
                 response.headers_mut().append(name, value.clone());
@@ -178,11 +181,16 @@ fn translate_headers(headers: &mut HeaderMap) -> Result<Duration, Status> {
     Ok(Duration::from_millis(timeout_ms))
 }
 
-async fn translate_response(headers: &HeaderMap, body: Body, output: Codec) -> Result<Response<Body>, Status> {
+async fn translate_response(
+    headers: &HeaderMap,
+    body: Body,
+    output: Codec,
+    seat_maps: &ConvertedSeatMaps,
+) -> Result<Response<Body>, Status> {
     let body = body.collect().await?;
     match Status::from_header_map(body.trailers().unwrap_or(headers)) {
         Some(error) if error.code() != Code::Ok => Err(error),
         // The call has taken effect, so a failure to encode its response must not look like a refusal.
-        _ => output.response(body.to_bytes()).await.map_err(|_| status::unknown_outcome()),
+        _ => output.response(body.to_bytes(), seat_maps).await.map_err(|_| status::unknown_outcome()),
     }
 }

@@ -106,6 +106,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
         services: BoxCloneSyncService::new(layers.service(connect_routes)),
         bytes_max,
         keyless_bytes_max: KEYLESS_BYTES_MAX,
+        seat_maps: Default::default(),
     };
     let multiplex =
         MultiplexServiceServer::new(Multiplex { partners: partners.clone(), services: connect.services.clone() })

@@ -4,6 +4,9 @@
 // The callers of these modules are in the library, which is checked for unused code.
 #![allow(dead_code)]
 
+mod connect {
+    mod cache;
+}
 mod deadline;
 mod direct;
 mod feed_position;

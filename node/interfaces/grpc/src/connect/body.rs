@@ -1,6 +1,7 @@
 //! Converts between the bodies of Connect and gRPC, within limits of size and time.
 
 use std::io::Read as _;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +17,7 @@ use tokio::time::timeout;
 use tonic::Status;
 use tonic::body::Body;
 
+use super::cache::{Cache, Lookup};
 use super::{JSON, PROTO};
 use crate::direct::{PREFIX_BYTES, prefix};
 use crate::json::{self, Style};
@@ -24,19 +26,37 @@ use crate::status;
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(2);
 const GZIP_BYTES_MIN: usize = 1 << 10;
+/// Neither JSON nor Protobuf can begin with these bytes.
+const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 /// Larger messages, such as a stadium's seat map, are not converted on the threads that sell.
 const INLINE_BYTES_MAX: usize = 16 << 10;
 
 /// Bounds the CPU time and memory of large conversions.
 static LARGE_CONVERSIONS: Semaphore = Semaphore::const_new(2);
+/// Seat maps take far longer than anything else, so they have a queue of their own.
+static SEAT_MAP_CONVERSIONS: Semaphore = Semaphore::const_new(2);
 
-#[derive(Clone, Copy)]
+const SEAT_MAP: &str = "onsale.channel.v1.GetSeatMapResponse";
+const SEAT_MAPS_BYTES_MAX: usize = 64 << 20;
+
+/// The converted seat maps of a node.
+#[derive(Clone)]
+pub struct ConvertedSeatMaps(Arc<Cache<Codec>>);
+
+impl Default for ConvertedSeatMaps {
+    fn default() -> Self {
+        ConvertedSeatMaps(Cache::new(SEAT_MAPS_BYTES_MAX))
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
 pub enum Format {
     Json(Style),
     Proto,
 }
 
 /// The encoding of a request or a response.
+#[derive(Clone, PartialEq)]
 pub struct Codec {
     pub message: MessageDescriptor,
     pub format: Format,
@@ -53,7 +73,8 @@ impl Codec {
                 bytes = inflate(&bytes, bytes_max)?;
             }
             if let Format::Json(style) = self.format {
-                bytes = convert(bytes.len(), move || json::parse(&self.message, &bytes, style)).await?;
+                bytes =
+                    convert(&LARGE_CONVERSIONS, bytes.len(), move || json::parse(&self.message, &bytes, style)).await?;
             }
             let framed = [&prefix(bytes.len())[..], &bytes[..]].concat();
             Ok::<_, Status>(Frame::data(Bytes::from(framed)))
@@ -61,29 +82,60 @@ impl Codec {
     }
 
     /// Converts the body of a successful gRPC call.
-    pub async fn response(self, framed: Bytes) -> Result<Response<Body>, Status> {
-        convert(framed.len(), move || {
-            let message = framed.get(PREFIX_BYTES..).ok_or_else(status::unknown_outcome)?;
-            let (media, bytes) = match self.format {
-                Format::Json(style) => (JSON, json::print(&self.message, message, style)?),
-                Format::Proto => (PROTO, message.to_vec()),
-            };
-            if !self.is_gzip || bytes.len() < GZIP_BYTES_MIN {
-                return Ok(respond(media, bytes));
-            }
-            let mut compressed = Vec::new();
-            GzEncoder::new(&bytes[..], Compression::fast()).read_to_end(&mut compressed)?;
-            let mut response = respond(media, compressed);
+    pub async fn response(self, framed: Bytes, seat_maps: &ConvertedSeatMaps) -> Result<Response<Body>, Status> {
+        if framed.len() < PREFIX_BYTES {
+            return Err(status::unknown_outcome());
+        }
+        let message = framed.slice(PREFIX_BYTES..);
+        let media = if self.format == Format::Proto { PROTO } else { JSON };
+        let bytes = if self.format == Format::Proto && !self.is_gzip {
+            message
+        } else if message.len() > INLINE_BYTES_MAX && self.message.full_name() == SEAT_MAP {
+            self.encode_seat_map(message, seat_maps).await?
+        } else {
+            convert(&LARGE_CONVERSIONS, message.len(), move || self.encode(&message)).await?
+        };
+        let is_compressed = bytes.starts_with(GZIP_MAGIC);
+        let mut response = respond(media, bytes);
+        if is_compressed {
             response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-            Ok(response)
+        }
+        Ok(response)
+    }
+
+    async fn encode_seat_map(self, message: Bytes, seat_maps: &ConvertedSeatMaps) -> Result<Bytes, Status> {
+        let vacancy = match seat_maps.0.look_up(self.clone(), &message).await {
+            Lookup::Hit(bytes) => return Ok(bytes),
+            Lookup::Miss(vacancy) => vacancy,
+        };
+        // The converting thread stores the result, so a caller that has timed out finds it when it retries.
+        convert(&SEAT_MAP_CONVERSIONS, message.len(), move || {
+            let bytes = self.encode(&message)?;
+            vacancy.fill(bytes.clone());
+            Ok(bytes)
         })
         .await
     }
+
+    fn encode(&self, message: &[u8]) -> Result<Bytes, Status> {
+        let mut bytes = match self.format {
+            Format::Json(style) => json::print(&self.message, message, style)?,
+            Format::Proto => message.to_vec(),
+        };
+        if self.is_gzip && bytes.len() >= GZIP_BYTES_MIN {
+            let mut compressed = Vec::new();
+            GzEncoder::new(&bytes[..], Compression::fast()).read_to_end(&mut compressed)?;
+            bytes = compressed;
+        }
+        // Spare capacity would be kept by the cache, but not counted.
+        Ok(bytes.into_boxed_slice().into())
+    }
 }
 
-pub fn respond(media: &'static str, bytes: Vec<u8>) -> Response<Body> {
+pub fn respond(media: &'static str, bytes: impl Into<Bytes>) -> Response<Body> {
+    let bytes: Bytes = bytes.into();
     let length = bytes.len();
-    let mut response = Response::new(Body::new(Full::new(Bytes::from(bytes))));
+    let mut response = Response::new(Body::new(Full::new(bytes)));
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(media));
     headers.insert(hyper::header::CONTENT_LENGTH, length.into());
@@ -91,13 +143,14 @@ pub fn respond(media: &'static str, bytes: Vec<u8>) -> Response<Body> {
 }
 
 async fn convert<T: Send + 'static>(
+    queue: &'static Semaphore,
     bytes: usize,
     work: impl FnOnce() -> Result<T, Status> + Send + 'static,
 ) -> Result<T, Status> {
     if bytes <= INLINE_BYTES_MAX {
         return work();
     }
-    let permit = LARGE_CONVERSIONS.acquire().await;
+    let permit = queue.acquire().await;
     let done = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         work()
