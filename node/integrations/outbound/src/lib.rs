@@ -1,5 +1,6 @@
 //! Builds every blocking HTTP client. A caller names its [`Destination`], and one table decides how that destination
-//! may be reached. Forwarding between nodes and backups to S3 use asynchronous clients and do not pass through here.
+//! may be reached. Partners' webhooks, forwarding between nodes and backups to S3 use asynchronous clients and do not
+//! pass through here.
 
 pub mod copy;
 
@@ -12,6 +13,8 @@ use ureq::tls::TlsConfig;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
 use ureq::{Agent, Body, Proxy, SendBody};
+
+pub const USER_AGENT: &str = concat!("onsale/", env!("CARGO_PKG_VERSION"));
 
 /// The kind of service that a client calls.
 #[derive(Debug)]
@@ -86,7 +89,7 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         config = config.middleware(add_proxy_to_errors(proxy));
     }
     if sets_user_agent {
-        config = config.user_agent(concat!("onsale/", env!("CARGO_PKG_VERSION")));
+        config = config.user_agent(USER_AGENT);
     }
     if let Some(count) = options.idle_connections {
         config = config.max_idle_connections(count).max_idle_connections_per_host(count);

@@ -1,21 +1,26 @@
-//! A webhook receiver that a partner has chosen, and that the operator therefore has no reason to trust.
+//! A webhook receiver that a partner has chosen, and that the operator therefore has no reason to trust. Its calls are
+//! asynchronous, so a slow one costs only its connection.
 
-use std::time::Duration;
+mod client;
 
 use onsale_payments::signature::standard::Key;
 
+use self::client::Client;
 use crate::guard::Allowlist;
 use crate::route::Route;
-use crate::webhook::Webhook;
-use crate::{Adapter as _, Cause, DeliveryError, DestinationConfig, Notification};
+use crate::webhook::{Signed, interpret};
+use crate::{Cause, DeliveryError, DestinationConfig, Notification, PayloadKind};
 
-const LOOKUP_TIMEOUT: Duration = Duration::from_secs(4);
-
-pub struct Endpoint(Webhook);
+pub struct Endpoint {
+    client: Client,
+    /// Each one signs every message.
+    keys: Vec<Key>,
+    carries: PayloadKind,
+}
 
 impl Endpoint {
-    /// Checks the URL and the addresses of its host, without connecting. This blocks.
-    pub fn open(url: &str, secrets: &[String], allow_private: &[String]) -> Result<Endpoint, String> {
+    /// Checks the URL and the addresses of its host, without connecting.
+    pub async fn open(url: &str, secrets: &[String], allow_private: &[String]) -> Result<Endpoint, String> {
         let config = DestinationConfig {
             to: url.to_owned(),
             secret: secrets.first().cloned().unwrap_or_default(),
@@ -31,15 +36,15 @@ impl Endpoint {
         let Route::Webhook(uri, guard) = route else {
             return Err(invalid());
         };
-        guard.addresses(LOOKUP_TIMEOUT).map_err(|error| error.to_string())?;
-        let mut webhook = Webhook::open(&config, uri, guard)?;
-        webhook.keys = secrets.iter().map(|it| Key::read(it)).collect();
-        Ok(Endpoint(webhook))
+        let client = Client::open(uri, guard, config.timeout()).await.map_err(|error| error.to_string())?;
+        Ok(Endpoint { client, keys: secrets.iter().map(|it| Key::read(it)).collect(), carries: config.carries })
     }
 
-    /// Makes one blocking attempt. An error omits the response's body, which may come from an allowed private host.
-    pub fn deliver(&self, message: &Notification) -> Result<(), DeliveryError> {
-        self.0.deliver(message).map(drop).map_err(|mut error| {
+    /// Makes one attempt. An error omits the response's body, which may come from an allowed private host.
+    pub async fn deliver(&mut self, message: &Notification) -> Result<(), DeliveryError> {
+        let request = Signed::new(message, self.carries, &self.keys)?;
+        let reply = self.client.post(&request).await.map_err(DeliveryError::retryable)?;
+        interpret(reply).map(drop).map_err(|mut error| {
             if let Cause::Http { status, text } = error.cause_mut() {
                 *text = format!("HTTP {status}");
             }

@@ -10,11 +10,16 @@ use std::time::{Duration, Instant};
 
 use onsale_units::{Message, lock};
 use rustls::pki_types::{DnsName, ServerName};
+use tokio::sync::{Semaphore, oneshot};
 
 use range::{Range, is_private};
 
 /// How long a DNS result is cached. The HTTP client resolves for every request, even on an open connection.
 const DNS_TTL: Duration = Duration::from_secs(10);
+const DNS_TIMED_OUT: &str = "the DNS lookup timed out";
+
+/// Bounds the threads that wait for the system resolver on behalf of asynchronous callers.
+static LOOKUPS: Semaphore = Semaphore::const_new(32);
 
 /// The private hosts and address ranges that the operator allows.
 #[derive(Clone, Debug, Default)]
@@ -98,20 +103,44 @@ impl Guard {
 
     /// Returns the allowed addresses of the host: at least one, and at most eight.
     pub fn addresses(&self, timeout: Duration) -> io::Result<Vec<SocketAddr>> {
+        match self.known_addresses() {
+            Some(addresses) => Ok(addresses),
+            None => self.keep_allowed(self.look_up(timeout)?),
+        }
+    }
+
+    /// Like `addresses`, without blocking. It avoids the runtime's blocking threads, which slow DNS could exhaust.
+    pub(crate) async fn await_addresses(&self, timeout: Duration) -> io::Result<Vec<SocketAddr>> {
+        if let Some(addresses) = self.known_addresses() {
+            return Ok(addresses);
+        }
+        let target = (self.host.to_str().into_owned(), self.port);
+        let lookup = async move {
+            let permit = LOOKUPS.acquire().await;
+            let (sender, receiver) = oneshot::channel();
+            std::thread::Builder::new().name("dns".into()).spawn(move || {
+                let _permit = permit;
+                let _ = sender.send(target.to_socket_addrs());
+            })?;
+            receiver.await.map_err(io::Error::other)?
+        };
+        let found = tokio::time::timeout(timeout, lookup).await.map_err(|_| io::Error::other(DNS_TIMED_OUT))?;
+        self.keep_allowed(found?)
+    }
+
+    fn known_addresses(&self) -> Option<Vec<SocketAddr>> {
         if let ServerName::IpAddress(address) = self.host {
-            return Ok(vec![SocketAddr::new(address.into(), self.port)]);
+            return Some(vec![SocketAddr::new(address.into(), self.port)]);
         }
-        let cache = || lock(&self.cache);
-        if let Some((at, addresses)) = &*cache()
-            && at.elapsed() < DNS_TTL
-        {
-            return Ok(addresses.clone());
-        }
-        let allowed: Vec<_> = self.look_up(timeout)?.filter(|address| self.allows(address.ip())).take(8).collect();
+        lock(&self.cache).as_ref().filter(|(at, _)| at.elapsed() < DNS_TTL).map(|(_, addresses)| addresses.clone())
+    }
+
+    fn keep_allowed(&self, found: impl Iterator<Item = SocketAddr>) -> io::Result<Vec<SocketAddr>> {
+        let allowed: Vec<_> = found.filter(|address| self.allows(address.ip())).take(8).collect();
         if allowed.is_empty() {
             return Err(io::Error::other(self.refusal()));
         }
-        *cache() = Some((Instant::now(), allowed.clone()));
+        *lock(&self.cache) = Some((Instant::now(), allowed.clone()));
         Ok(allowed)
     }
 
@@ -120,7 +149,7 @@ impl Guard {
         let target = (self.host.to_str().into_owned(), self.port);
         let (sender, receiver) = mpsc::channel();
         std::thread::Builder::new().spawn(move || sender.send(target.to_socket_addrs()))?;
-        receiver.recv_timeout(timeout).map_err(|_| io::Error::other("the DNS lookup timed out"))?
+        receiver.recv_timeout(timeout).map_err(|_| io::Error::other(DNS_TIMED_OUT))?
     }
 
     fn allows(&self, address: IpAddr) -> bool {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
-use ureq::http::{Response, StatusCode, Uri};
+use ureq::http::{HeaderMap, Response, StatusCode, Uri};
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsProvider};
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::NextTimeout;
@@ -14,7 +14,7 @@ use ureq::{Agent, Body};
 use crate::guard::Guard;
 use crate::{DeliveryError, DestinationConfig, trust};
 
-const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
+pub(crate) const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
 const RETRY_AFTER_S_MAX: u64 = 3600;
 
 pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> {
@@ -67,13 +67,7 @@ impl From<Response<Body>> for Reply {
         let (head, body) = response.into_parts();
         let mut bytes = Vec::new();
         let read = body.into_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut bytes);
-        let after = head.headers.get("retry-after");
-        Self {
-            status: head.status,
-            body: bytes,
-            read,
-            retry_after: after.and_then(|value| parse_retry_after(value.to_str().ok()?)),
-        }
+        Self { status: head.status, body: bytes, read, retry_after: retry_after(&head.headers) }
     }
 }
 
@@ -93,7 +87,8 @@ impl Reply {
 }
 
 /// Reads `Retry-After`, which holds seconds or a date.
-fn parse_retry_after(value: &str) -> Option<Duration> {
+pub(crate) fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let value = headers.get("retry-after")?.to_str().ok()?;
     let seconds = value.parse().ok().or_else(|| {
         let until = DateTimeParser::new().parse_timestamp(value).ok()?;
         u64::try_from(until.as_second() - Timestamp::now().as_second()).ok()

@@ -7,7 +7,8 @@
 //!                          └─ directory envelope
 //! ```
 //!
-//! `sender_records` checks the DNS records that inboxes require of a sender. Only its calls are asynchronous.
+//! `sender_records` checks the DNS records that inboxes require of a sender. Its calls are asynchronous, and so
+//! are those of an `Endpoint`, because partners may register hundreds.
 
 #![forbid(unsafe_code)]
 

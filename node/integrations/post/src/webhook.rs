@@ -16,44 +16,55 @@ const REFERENCE_BYTES_MAX: usize = 128;
 pub struct Webhook {
     agent: Agent,
     uri: Uri,
-    /// Each one signs every message.
-    pub keys: Vec<Key>,
+    key: Key,
     carries: PayloadKind,
 }
 
 impl Webhook {
     pub fn open(config: &DestinationConfig, uri: Uri, guard: Guard) -> Result<Self, String> {
-        Ok(Self {
-            agent: http::agent(config, guard)?,
-            uri,
-            keys: vec![Key::read(&config.secret)],
-            carries: config.carries,
-        })
+        Ok(Self { agent: http::agent(config, guard)?, uri, key: Key::read(&config.secret), carries: config.carries })
     }
 }
 
 impl Adapter for Webhook {
     fn deliver(&self, notification: &Notification) -> Result<Receipt, DeliveryError> {
-        if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(DeliveryError::refused("the notification's ID is not visible ASCII"));
+        let Signed { headers, body } = Signed::new(notification, self.carries, std::slice::from_ref(&self.key))?;
+        let mut request = self.agent.post(&self.uri);
+        for (name, value) in headers {
+            request = request.header(name, value);
         }
-        let body = envelope::encode(notification, self.carries)?;
-        let now_s = Timestamp::now().as_second().to_string();
-        let sign = |key: &Key| sign(key.secret(), &notification.id, &now_s, &body);
-        let signature = Vec::from_iter(self.keys.iter().map(sign)).join(" ");
-        let request = self
-            .agent
-            .post(&self.uri)
-            .header("content-type", "application/cloudevents+json; charset=utf-8")
-            .header("webhook-id", &notification.id)
-            .header("webhook-timestamp", now_s)
-            .header("webhook-signature", signature);
         let response = request.send(&body).map_err(DeliveryError::retryable)?;
         interpret(response.into())
     }
 }
 
-fn interpret(reply: Reply) -> Result<Receipt, DeliveryError> {
+/// The contents of one request.
+pub(crate) struct Signed {
+    pub headers: [(&'static str, String); 4],
+    pub body: Vec<u8>,
+}
+
+impl Signed {
+    /// Signs a notification with each of the keys.
+    pub(crate) fn new(notification: &Notification, carries: PayloadKind, keys: &[Key]) -> Result<Self, DeliveryError> {
+        if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err(DeliveryError::refused("the notification's ID is not visible ASCII"));
+        }
+        let body = envelope::encode(notification, carries)?;
+        let now_s = Timestamp::now().as_second().to_string();
+        let sign = |key: &Key| sign(key.secret(), &notification.id, &now_s, &body);
+        let signature = Vec::from_iter(keys.iter().map(sign)).join(" ");
+        let headers = [
+            ("content-type", "application/cloudevents+json; charset=utf-8".to_owned()),
+            ("webhook-id", notification.id.clone()),
+            ("webhook-timestamp", now_s),
+            ("webhook-signature", signature),
+        ];
+        Ok(Signed { headers, body })
+    }
+}
+
+pub(crate) fn interpret(reply: Reply) -> Result<Receipt, DeliveryError> {
     if reply.status.is_success() {
         // A truncated body may have lost the reference, so retry to get it.
         reply.read.map_err(DeliveryError::retryable)?;

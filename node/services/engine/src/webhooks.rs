@@ -14,7 +14,6 @@ use onsale_cluster::Cluster;
 use onsale_core::ids::PartnerId;
 use onsale_log::v1::{PartnerWebhook, WebhookProgress};
 use onsale_proto::channel::v1::FeedEntry;
-use tokio::sync::oneshot;
 
 pub use self::requests::{Requests, WebhookError};
 use crate::master_key::webhook_context;
@@ -72,12 +71,4 @@ impl Webhooks {
 
 fn progress_of(webhook: &PartnerWebhook) -> WebhookProgress {
     webhook.progress.as_deref().cloned().unwrap_or_default()
-}
-
-/// Runs `work` outside the runtime's pool of blocking threads, which slow receivers could exhaust.
-async fn on_own_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Option<T> {
-    let (sender, receiver) = oneshot::channel();
-    let thread = std::thread::Builder::new().name("webhook".into());
-    thread.spawn(move || sender.send(work()).is_ok()).ok()?;
-    receiver.await.ok()
 }

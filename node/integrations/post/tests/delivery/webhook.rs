@@ -119,8 +119,8 @@ fn private_host_is_allowed_only_for_its_destination() {
     assert!(error.contains(r#"["other"].to: 127.0.0.1 is not a public address"#), "{error}");
 }
 
-#[test]
-fn partner_endpoint_reaches_no_private_address_and_reveals_no_response() {
+#[tokio::test]
+async fn partner_endpoint_reaches_no_private_address_and_reveals_no_response() {
     let private = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let (port, secrets) = (private.local_addr().unwrap().port(), ["secret".to_owned()]);
     for (origin, reason) in [
@@ -132,16 +132,48 @@ fn partner_endpoint_reaches_no_private_address_and_reveals_no_response() {
         ("smtp://localhost", "begins with https://"),
         ("file:localhost", "begins with https://"),
     ] {
-        let error = onsale_post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[]).err().unwrap();
+        let error = onsale_post::Endpoint::open(&format!("{origin}:{port}"), &secrets, &[]).await.err().unwrap();
         assert!(error.contains(reason), "{origin}: {error}");
     }
     let head = format!("302 Found\r\nlocation: http://127.0.0.1:{port}/");
     let address =
         onsale_mocks::http::serve(move |_, stream| onsale_mocks::http::respond_with(stream, &head, "internal"));
-    let endpoint = onsale_post::Endpoint::open(&format!("http://{address}"), &secrets, &["127.0.0.1".into()]).unwrap();
+    let mut endpoint = partner_endpoint(address.port()).await;
     let message =
         onsale_post::Notification { id: "1".into(), kind: "test".into(), source: "/".into(), ..Default::default() };
-    assert_eq!(endpoint.deliver(&message).unwrap_err().reason(), "HTTP 302");
+    assert_eq!(endpoint.deliver(&message).await.unwrap_err().reason(), "HTTP 302");
     private.set_nonblocking(true).unwrap();
     assert!(private.accept().is_err());
+}
+
+async fn partner_endpoint(port: u16) -> onsale_post::Endpoint {
+    let url = format!("http://127.0.0.1:{port}/hook");
+    onsale_post::Endpoint::open(&url, &[SECRET.into()], &["127.0.0.1".into()]).await.unwrap()
+}
+
+/// The runtime has one thread, so the messages arrive only if the stalled calls leave it free.
+#[tokio::test]
+async fn partner_endpoint_sends_while_others_stall() {
+    let (arrived, mut arrivals) = tokio::sync::mpsc::channel(20);
+    let silent = onsale_mocks::http::serve(move |_, stream| {
+        arrived.try_send(()).unwrap();
+        onsale_mocks::http::stall(stream)
+    });
+    let mut stalled = tokio::task::JoinSet::new();
+    for _ in 0..20 {
+        let mut endpoint = partner_endpoint(silent.port()).await;
+        stalled.spawn(async move { endpoint.deliver(&message()).await });
+        arrivals.recv().await.unwrap();
+    }
+    // The first receiver accepts only one connection. The second closes each without saying so.
+    let closing = onsale_mocks::http::serve(|_, stream| respond_with(stream, "200 OK", ""));
+    for port in [serve(|stream| receive(stream, "200 OK")), closing.port()] {
+        let mut endpoint = partner_endpoint(port).await;
+        for _ in 0..3 {
+            endpoint.deliver(&message()).await.unwrap();
+        }
+    }
+    let mut talkative = partner_endpoint(endless("HTTP/1.1 200 OK\r\n\r\n", "x".repeat(20_000))).await;
+    talkative.deliver(&message()).await.unwrap();
+    assert!(stalled.try_join_next().is_none());
 }

@@ -1,7 +1,7 @@
 //! Sends each webhook its feed at least once, and in order except for `retries`. A position is stored only after its
 //! page was sent.
 //!
-//! The root group's leader gives each webhook a task, connection and thread, so a slow receiver delays no other.
+//! The root group's leader gives each webhook a task and a connection, so a slow receiver delays no other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use super::retries::Retries;
-use super::{READ_TIMEOUT, Webhooks, on_own_thread, progress_of};
+use super::{READ_TIMEOUT, Webhooks, progress_of};
 use crate::account::{Account, AccountError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -129,23 +129,7 @@ impl Sender {
         loop {
             self.webhook = self.latest()?;
             let is_past_margin = self.node.now_ms() > self.progress.since_ms + CLOCK_MARGIN_MS;
-            // Send the due retries, then the next page. `self` moves to the sending thread and back.
-            let retried;
-            (self, retried) = self.retry().await?;
-            let mut result = match retried {
-                Ok(()) => self.read(&self.progress.position).await,
-                Err(interruption) => Err(interruption),
-            };
-            (self, result) = match result {
-                Ok(page) if !page.entries.is_empty() => {
-                    let send = move || {
-                        let result = self.send(&page.entries).map(|()| page);
-                        (self, result)
-                    };
-                    on_own_thread(send).await?
-                }
-                other => (self, other),
-            };
+            let result = self.send_next_page().await;
 
             // Store the progress if it has changed. A webhook is established once it has caught up after the margin.
             let has_entries = result.as_ref().is_ok_and(|page| !page.entries.is_empty());
@@ -176,28 +160,32 @@ impl Sender {
         }
     }
 
-    /// Sends the due retries of one page.
-    async fn retry(mut self) -> Option<(Sender, Result<(), Interruption>)> {
-        let due = Vec::from_iter(self.retries.due(&self.progress, self.node.now_ms()).cloned());
-        let Some(position) = due.first().and_then(|it| it.retry_from.clone()) else {
-            return Some((self, Ok(())));
-        };
-        let page = match self.read(&position).await {
-            Ok(page) => page,
-            Err(interruption) => return Some((self, Err(interruption))),
-        };
-        let resend = move || {
-            let mut of_page = due.iter().filter(|it| it.retry_from.as_ref() == Some(&position));
-            let result = of_page.try_for_each(|it| self.resend(&it.entry_id, &page));
-            (self, result)
-        };
-        on_own_thread(resend).await
+    /// Sends the due retries, then the next page.
+    async fn send_next_page(&mut self) -> Result<ReadFeedResponse, Interruption> {
+        self.retry().await?;
+        let page = self.read(&self.progress.position).await?;
+        self.send(&page.entries).await?;
+        Ok(page)
     }
 
-    /// This blocks.
-    fn resend(&mut self, entry_id: &str, page: &ReadFeedResponse) -> Result<(), Interruption> {
-        if let Some(entry) = page.entries.iter().find(|it| it.id == entry_id) {
-            let result = self.attempt(entry);
+    /// Sends the due retries of one page.
+    async fn retry(&mut self) -> Result<(), Interruption> {
+        let mut due = Vec::from_iter(self.retries.due(&self.progress, self.node.now_ms()).cloned());
+        let Some(position) = due.first().and_then(|it| it.retry_from.clone()) else {
+            return Ok(());
+        };
+        due.retain(|it| it.retry_from.as_ref() == Some(&position));
+        let page = self.read(&position).await?;
+        for refused in due {
+            self.resend(&refused.entry_id, &page).await?;
+        }
+        Ok(())
+    }
+
+    async fn resend(&mut self, entry_id: &str, page: &ReadFeedResponse) -> Result<(), Interruption> {
+        let found = page.entries.iter().find(|it| it.id == entry_id);
+        if let Some(entry) = found {
+            let result = self.attempt(entry).await;
             return result.inspect_err(|_| self.retries.postpone(entry_id, self.node.now_ms()));
         }
         // Newer entries of other groups may have pushed it to the next page, so retry from there. If this is the last
@@ -251,8 +239,8 @@ impl Sender {
         }
     }
 
-    /// Sends the entries that the receiver wants and has not answered yet. This blocks.
-    fn send(&mut self, entries: &[FeedEntry]) -> Result<(), Interruption> {
+    /// Sends the entries that the receiver wants and has not answered yet.
+    async fn send(&mut self, entries: &[FeedEntry]) -> Result<(), Interruption> {
         if self.answered.len() > ANSWERED_MAX {
             self.answered.clear();
         }
@@ -262,28 +250,29 @@ impl Sender {
             if !is_wanted || predates(entry, &self.progress) || self.answered.contains(&entry.id) {
                 continue;
             }
-            self.attempt(entry)?;
+            self.attempt(entry).await?;
             self.answered.insert(entry.id.clone());
             self.backoff = Duration::ZERO;
         }
         Ok(())
     }
 
-    /// Sends one entry, and succeeds if later ones may follow. This blocks.
+    /// Sends one entry, and succeeds if later ones may follow.
     #[tracing::instrument(
         target = "onsale::task",
         name = "deliver_webhook",
         skip_all,
         fields(onsale.event_id = entry.event_id.cast_signed())
     )]
-    fn attempt(&mut self, entry: &FeedEntry) -> Result<(), Interruption> {
+    async fn attempt(&mut self, entry: &FeedEntry) -> Result<(), Interruption> {
         // A page can take minutes, during which the access may end.
         if !self.is_current() {
             return Err(Interruption::default());
         }
         self.account()?;
         let message = self.message(entry)?;
-        let Err(error) = self.endpoint()?.deliver(&message) else {
+        let endpoint = self.endpoint().await?;
+        let Err(error) = endpoint.deliver(&message).await else {
             self.progress.delivered_at_ms = self.node.now_ms();
             self.retries.accept(&mut self.progress, &entry.id);
             return Ok(());
@@ -301,16 +290,16 @@ impl Sender {
         if is_entry_refused && self.retries.reject(&mut self.progress, refused) { Ok(()) } else { Err(error.into()) }
     }
 
-    fn endpoint(&mut self) -> Result<&Endpoint, String> {
+    async fn endpoint(&mut self) -> Result<&mut Endpoint, String> {
         let secrets = self.node.secrets(&self.webhook);
         let secrets =
             secrets.ok_or("the sending node cannot decrypt the secret. Ask the operator to check its master key")?;
         let settings = (self.webhook.url.clone(), secrets);
         let endpoint = match self.endpoint.take() {
             Some((opened_for, endpoint)) if opened_for == settings => endpoint,
-            _ => Endpoint::open(&settings.0, &settings.1, &self.node.allow_private)?,
+            _ => Endpoint::open(&settings.0, &settings.1, &self.node.allow_private).await?,
         };
-        Ok(&self.endpoint.insert((settings, endpoint)).1)
+        Ok(&mut self.endpoint.insert((settings, endpoint)).1)
     }
 
     fn message(&self, entry: &FeedEntry) -> Result<Notification, String> {

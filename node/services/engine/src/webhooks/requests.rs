@@ -20,7 +20,7 @@ use onsale_units::lock;
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
-use super::{READ_TIMEOUT, Webhooks, on_own_thread, progress_of};
+use super::{READ_TIMEOUT, Webhooks, progress_of};
 use crate::account::{Account, AccountError};
 use crate::master_key::webhook_context;
 use crate::privacy_search::verified_master_keys;
@@ -291,14 +291,14 @@ impl Requests {
         error.map_or(Ok(()), |why| Err(WebhookError::Invalid("url", why)))
     }
 
-    /// Checks a URL, sends it the message if there is one, and returns the error. A partner gets one thread for this.
+    /// Checks a URL, sends it the message if there is one, and returns the error. A partner gets one probe at a time.
     async fn probe(&self, url: String, secrets: Vec<String>, message: Option<Notification>) -> Result<Option<String>> {
-        let slot = ProbeSlot::take(&self.node, self.caller.partner).ok_or(BUSY)?;
-        let probe = move || match slot.open(&url, &secrets) {
-            Ok(endpoint) => Some(endpoint.deliver(&message?).err()?.reason()),
-            Err(error) => Some(error),
-        };
-        on_own_thread(probe).await.ok_or(BUSY)
+        let _slot = ProbeSlot::take(&self.node, self.caller.partner).ok_or(BUSY)?;
+        let opened = Endpoint::open(&url, &secrets, &self.node.allow_private).await;
+        Ok(match (opened, message) {
+            (Ok(mut endpoint), Some(message)) => endpoint.deliver(&message).await.err().map(|error| error.reason()),
+            (opened, _) => opened.err(),
+        })
     }
 
     async fn store(&self, mut webhook: PartnerWebhook) -> Result<PartnerWebhook> {
@@ -320,7 +320,7 @@ impl Requests {
     }
 }
 
-/// A partner's entry in `Webhooks::calling`. The thread holds it, because a request can be cancelled.
+/// A partner's entry in `Webhooks::calling`.
 struct ProbeSlot {
     node: Arc<Webhooks>,
     partner: PartnerId,
@@ -330,10 +330,6 @@ impl ProbeSlot {
     fn take(node: &Arc<Webhooks>, partner: PartnerId) -> Option<ProbeSlot> {
         let is_first = lock(&node.calling).insert(partner);
         is_first.then(|| ProbeSlot { node: Arc::clone(node), partner })
-    }
-
-    fn open(&self, url: &str, secrets: &[String]) -> std::result::Result<Endpoint, String> {
-        Endpoint::open(url, secrets, &self.node.allow_private)
     }
 }
 
