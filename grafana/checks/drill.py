@@ -213,7 +213,7 @@ class Drill:
 
     def says_ready(self, node):
         try:
-            with urllib.request.urlopen(f"http://{self.http[node - 1]}/readyz", timeout=5) as answer:
+            with urllib.request.urlopen(f"http://{self.http[node - 1]}/readyz?allow_drained=true", timeout=5) as answer:
                 return answer.status == 200
         except OSError:
             return False

@@ -56,6 +56,12 @@ fn a_node_joins_and_another_leaves_while_the_sale_runs() {
     api.drain(OLD).expect("the node is drained");
     wait("the old node is empty", || !has_replicas(&api, OLD));
     crowd.await_sales("with a drained node");
+    let drained = &local.nodes()[local.index_of(OLD).unwrap()].http_address;
+    let probe = |path: &str| crate::admin::client::ApiCall::anonymous("GET", path).send_to(drained);
+    wait("the drained node says so", || probe("/readyz").text().contains("the node is drained"));
+    assert_eq!(probe("/readyz").status, 503);
+    wait("the drained node is otherwise ready", || probe("/readyz?allow_drained=true").status == 200);
+    assert_eq!(probe("/healthz").status, 200);
     api.remove(OLD).expect("the node is removed");
     wait("the old node is forgotten", || state(&api, OLD).is_none());
     let old = local.index_of(OLD).unwrap();

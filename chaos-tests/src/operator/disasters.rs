@@ -272,7 +272,7 @@ impl Operator {
                 for (what, outcome) in [
                     ("sells", self.shop.hold_at(node)),
                     ("checks tickets", fleet.network.send(node, &gate, Some(&scan)).map(drop)),
-                    ("is ready", fleet.network.send(node, "/readyz", None).map(drop)),
+                    ("is ready", fleet.network.send(node, "/readyz?allow_drained=true", None).map(drop)),
                 ] {
                     match outcome {
                         Ok(()) => return Ok(Err(anyhow!("node {node} {what}, although it was replaced"))),

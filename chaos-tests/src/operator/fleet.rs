@@ -289,7 +289,9 @@ impl Fleet {
     }
 
     pub(crate) fn await_ready(&mut self, node: u64) -> Result<()> {
-        self.retry_until(&format!("node {node} is ready"), |fleet| fleet.network.send(node, "/readyz", None).map(drop))
+        self.retry_until(&format!("node {node} is ready"), |fleet| {
+            fleet.network.send(node, "/readyz?allow_drained=true", None).map(drop)
+        })
     }
 
     /// Waits until every group meets a condition, and returns the groups.

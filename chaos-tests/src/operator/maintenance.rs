@@ -70,7 +70,7 @@ impl Operator {
         self.fleet.members.retain(|it| *it != node);
         self.ctl_unless(&format!("nodes remove {node} {flag}"), Some("no node"))?;
         self.fleet.retry_until("the removed node is out of service", |fleet| {
-            let is_ready = fleet.network.send(node, "/readyz", None).is_ok();
+            let is_ready = fleet.network.send(node, "/readyz?allow_drained=true", None).is_ok();
             ensure!(!is_ready, "node {node} is still ready");
             ensure!(!self.shop.is_served_by(node), "node {node} still accepts the shop's key");
             Ok(())

@@ -17,8 +17,10 @@ pub(crate) async fn alive() -> HttpResponse {
     HttpResponse::Ok().json(json!({ "alive": true }))
 }
 
-pub async fn ready(app: Data<AppState>) -> Response {
-    let health = app.admin.node.health();
+pub async fn ready(request: HttpRequest, app: Data<AppState>) -> Response {
+    let mut health = app.admin.node.health();
+    // A script that has restarted a drained node waits for it with this, before it promotes the node.
+    health.is_drained &= !request.query_string().split('&').any(|it| it == "allow_drained=true");
     // A node that is excluded from the cluster reports that instead, because its migration cannot end.
     if let (None, Some(notice)) = (&health.exclusion, app.admin.platform.migration_notice()) {
         return Err(Problem::new(Reason::NotReady, notice));
@@ -37,7 +39,12 @@ pub async fn ready(app: Data<AppState>) -> Response {
 }
 
 fn readiness(health: Health) -> Result<Value, Problem> {
-    let Health { node_id, is_ready, exclusion, stopped_groups, disputed_groups } = health;
+    let Health { node_id, is_ready, is_drained, exclusion, stopped_groups, disputed_groups } = health;
+    if is_ready && is_drained {
+        let detail =
+            format!("the node is drained. To put it back into service, run `onsale ctl nodes promote {node_id}`");
+        return Err(Problem::new(Reason::NotReady, detail));
+    }
     if is_ready {
         let mut body = json!({ "ready": true, "node_id": node_id });
         // A disputed group's replicas disagree, but this node's has not been stopped, so the node stays ready.

@@ -2,6 +2,7 @@
 
 use onsale_api::call::Health;
 use onsale_api::responses::ClockState;
+use onsale_map::NodeState;
 
 use crate::LocalNode;
 
@@ -15,10 +16,18 @@ impl LocalNode {
                 && cluster.has_copied_uploads()
                 && !self.awaits_clock()
                 && !self.is_recovering_by_itself(),
+            is_drained: self.is_drained(),
             exclusion: cluster.exclusion().map(|it| it.to_string()).or(cluster.sales_stop().map(|it| it.to_string())),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
         }
+    }
+
+    fn is_drained(&self) -> bool {
+        let map = self.map();
+        let own = map.nodes.get(&self.parts.cluster.node_id());
+        own.is_some_and(|node| node.state == NodeState::Draining)
+            && map.nodes.values().any(|node| node.state == NodeState::Active)
     }
 
     /// Returns whether a single server has yet to compare its clock with its log. Until then it refuses sessions.

@@ -172,6 +172,8 @@ pub struct Health {
     pub node_id: u64,
     /// Whether the node has recovered, has caught up and is not shutting down.
     pub is_ready: bool,
+    /// Whether an operator has drained the node, and an active one can take its requests.
+    pub is_drained: bool,
     /// Set if the cluster does not recognise this node's data directory. Explains the cause and the fix.
     pub exclusion: Option<String>,
     /// Groups whose local replica diverged from the others and was stopped.

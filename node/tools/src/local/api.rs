@@ -578,9 +578,9 @@ fn agent(timeout: Duration) -> Agent {
     onsale_outbound::agent(onsale_outbound::Destination::ClusterApi, options)
 }
 
-/// Returns whether the node at an HTTP address reports that it is ready.
+/// Returns whether the node at an HTTP address reports that it is ready, even if it is drained.
 pub fn is_ready(address: &str) -> bool {
-    get_public(address, "/readyz").is_ok()
+    get_public(address, "/readyz?allow_drained=true").is_ok()
 }
 
 /// Returns a node's metrics in the Prometheus text format.

@@ -35,7 +35,7 @@ impl Health {
             cluster,
             leaving,
             directory: directory.to_owned(),
-            ready: IntGauge::new("onsale_node_ready", "1 while the node is ready, as reported by /readyz.")?,
+            ready: IntGauge::new("onsale_node_ready", "1 while the node is ready, even if it is drained.")?,
             stopped: IntGauge::new(
                 "onsale_node_stopped_groups",
                 "Groups whose replica here was stopped because it differed from the majority.",
