@@ -56,7 +56,7 @@ pub struct NodeConfig {
     /// A node keeps its ID even if it loses its data directory. See `onsale ctl nodes replace`.
     pub id: u64,
     pub data_dir: PathBuf,
-    /// The number of runtime threads, not counting those of the write-ahead log.
+    /// The number of runtime threads, not counting those of the write-ahead log. 0 follows the number of cores.
     pub threads: usize,
     /// The scheduling priority of the index and the forecasts.
     pub background_niceness: i32,
@@ -75,7 +75,17 @@ pub struct NodeConfig {
     pub log_lines_per_s: u32,
 }
 
+/// Returns the number of cores that this process may use, which respects a container's CPU limit.
+pub(crate) fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, |cores| cores.get())
+}
+
 impl NodeConfig {
+    /// Even one core gets two threads by default, so that a long operation does not delay everything else.
+    pub(crate) fn runtime_threads(&self, cores: usize) -> usize {
+        if self.threads == 0 { cores.clamp(2, 64) } else { self.threads }
+    }
+
     pub(crate) fn as_founder(&self) -> Founder {
         Founder {
             id: self.id,
@@ -96,7 +106,7 @@ impl Default for NodeConfig {
         NodeConfig {
             id: 1,
             data_dir: "data".into(),
-            threads: 2,
+            threads: 0,
             background_niceness: 19,
             peer_address: "127.0.0.1:7300".into(),
             partner_address: "127.0.0.1:7100".into(),
@@ -261,7 +271,15 @@ pub struct HttpConfig {
     pub public_url: String,
     /// The size limit of a request body. Seating plans are the largest.
     pub body_mib: usize,
+    /// The number of threads that serve HTTP. 0 follows the number of cores.
     pub workers: usize,
+}
+
+impl HttpConfig {
+    /// Workers only parse and authorise requests, whose work then runs on the runtime, so they need fewer cores.
+    pub(crate) fn worker_threads(&self, cores: usize) -> usize {
+        if self.workers == 0 { (cores / 2).clamp(1, 16) } else { self.workers }
+    }
 }
 
 impl Default for HttpConfig {
@@ -272,7 +290,7 @@ impl Default for HttpConfig {
             metrics_need_key: false,
             public_url: String::new(),
             body_mib: 64,
-            workers: 1,
+            workers: 0,
         }
     }
 }

@@ -289,7 +289,7 @@ impl Running {
             crate::https::start(&config, &admin, shop.clone(), stopping.subscribe())?,
             onsale_http::Settings {
                 address: config.node.http_address.clone(),
-                workers: config.http.workers,
+                workers: config.http.worker_threads(crate::config::cores()),
                 plan_bytes_max: config.http.body_mib << 20,
                 seed: components.seed,
                 tracer: tracer.clone(),

@@ -26,14 +26,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let logs = Logs::start(&config.node.log_settings())?;
     disable_huge_pages();
     onsale_connections::raise_file_limit();
+    let threads = config.node.runtime_threads(crate::config::cores());
     // The single-threaded runtime needs no cross-thread wake-ups and runs tasks in order, so responses are batched.
-    let mut builder = if config.node.threads == 1 {
+    let mut builder = if threads == 1 {
         tokio::runtime::Builder::new_current_thread()
     } else {
         tokio::runtime::Builder::new_multi_thread()
     };
-    let runtime =
-        builder.worker_threads(config.node.threads).enable_all().build().context("cannot start the runtime")?;
+    let runtime = builder.worker_threads(threads).enable_all().build().context("cannot start the runtime")?;
     let result = runtime.block_on(crate::startup::run(config, logs));
     // Other threads still use the runtime's timers, and would panic if it were dropped. The process exits next anyway.
     std::mem::forget(runtime);

@@ -168,7 +168,7 @@ impl Config {
     fn check_node(&self) -> Result<(), SettingError> {
         let node = &self.node;
         range!(node.id, 1..=u64::from(u32::MAX))?;
-        range!(node.threads, 1..=64)?;
+        range!(node.threads, 0..=64)?;
         range!(node.background_niceness, 0..=19)?;
         if node.data_dir.as_os_str().is_empty() {
             return Err(invalid_setting("node.data_dir", "must be the path of a directory"));
@@ -364,7 +364,7 @@ impl Config {
             }
         }
         range!(http.body_mib, 1..=1024)?;
-        range!(http.workers, 1..=64)?;
+        range!(http.workers, 0..=64)?;
         range!(index.cache_mib, 1..=65_536)?;
         range!(index.rows_per_s_max, 100..=100_000_000)?;
         self.check_trace()

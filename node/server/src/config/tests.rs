@@ -249,3 +249,12 @@ fn founders_must_agree_with_the_node() {
     let both = node.to_owned() + &founder(1, 1000) + &founder(2, 2000);
     assert!(read_error(&both).starts_with("cluster.secret: must be set"));
 }
+
+#[test]
+fn threads_follow_the_cores_unless_they_are_set() {
+    let mut config = Config::default();
+    let threads = |config: &Config, cores| (config.node.runtime_threads(cores), config.http.worker_threads(cores));
+    assert_eq!([1, 2, 8, 256].map(|cores| threads(&config, cores)), [(2, 1), (2, 1), (8, 4), (64, 16)]);
+    (config.node.threads, config.http.workers) = (1, 3);
+    assert_eq!(threads(&config, 8), (1, 3));
+}
