@@ -178,3 +178,24 @@ fn first_server_emails_the_buyers_of_an_event_that_lists_another_destination() {
     until("the earlier buyer has the tickets", || smtp.has_email_to("ada@").then_some(()));
     assert!(!node.get(&format!("{path}/unsafe-settings")).to_string().contains("no_buyer_email"));
 }
+
+#[test]
+fn emails_leave_a_silent_server_as_soon_as_it_is_replaced() {
+    let node = TestNode::start();
+    let (silent, working) = (onsale_mocks::listen(), Smtp::start());
+    let path = "/v1/mail-server?organiser=Opera";
+    node.put(path, &with(working.settings(), "port", silent.local_addr().unwrap().port()).to_string());
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
+    let hold = node.post(&format!("/v1/events/{event}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
+    node.post(&format!("/v1/events/{event}/counter/orders"), &order.to_string());
+    silent.set_nonblocking(true).unwrap();
+    let (unanswered, _) = until("the node calls the silent server", || silent.accept().ok());
+
+    node.put(path, &working.settings().to_string());
+    until("the new server has the email", || working.has_email_to("ada@").then_some(()));
+    // The first attempt has not timed out yet.
+    unanswered.set_nonblocking(true).unwrap();
+    assert_eq!(unanswered.peek(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
+}

@@ -41,13 +41,15 @@ use tokio::sync::watch;
 use self::destination::Destination;
 use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
-use self::session::Session;
+use self::session::{Ending, Session};
 use crate::context::Resources;
 
 /// The default destination while no email server is configured. No configuration can use this name.
 pub const NO_SERVER: &str = "(no email server)";
 /// The longest time between two reads of the outbox, and between two records of progress.
 const RECORD_EVERY: Duration = Duration::from_millis(250);
+/// How often an event whose mail server is missing looks for a new one.
+const SERVER_POLL: Duration = Duration::from_secs(2);
 
 /// The channels of an order's timeline, each with its stored bit in `OutboxEntry::delivered` and its name.
 pub const CHANNELS: [(PayloadKind, u8, &str); 5] = [
@@ -282,23 +284,30 @@ impl Destinations for Dispatcher {
         }
         let organiser = self.organiser(event_id).unwrap_or_default();
         let failure = DeliveryRound { records: Vec::new(), failed: Some(Duration::ZERO) };
-        let Ok(destination) = self.destination(&from.destination, &organiser) else { return failure };
+        let Ok(destination) = self.destination(&from.destination, &organiser) else {
+            if from.destination != STORED_SERVER {
+                return failure;
+            }
+            // The organiser may add or correct its server at any time, so this must not back off.
+            tokio::time::sleep(SERVER_POLL).await;
+            return DeliveryRound::default();
+        };
         let is_email = destination.config.carries == PayloadKind::Email;
         let is_smtp = is_email && !destination::is_webhook(&destination.config);
         let stopping = is_smtp.then(|| self.stopping.subscribe());
         let is_stopping = || stopping.as_ref().is_some_and(|it| *it.borrow());
         // An email session ends when the node stops, or the organiser's server settings change.
-        let is_outdated = || {
+        let must_end = || {
             if is_stopping() {
                 destination.close();
-                return true;
+                return Some(Ending::Stopping);
             }
-            is_email && current_server() != initial_server
+            (is_email && current_server() != initial_server).then_some(Ending::Replaced)
         };
         if is_stopping() {
             return failure;
         }
-        if let Err(error) = Session::run(self, &destination, sale, &from, is_outdated).await {
+        if let Err(error) = Session::run(self, &destination, sale, &from, must_end).await {
             destination.record_error(event_id, error.to_string());
             return failure;
         }

@@ -193,6 +193,18 @@ impl Queue {
         self.scanned = scanned;
     }
 
+    /// Ends every message's backoff, because the server that deferred them has been replaced.
+    pub(crate) fn end_backoffs(&mut self, now_ms: u64) {
+        for item in self.items.values_mut().filter(|it| it.state == State::Waiting && it.message.due_ms > now_ms) {
+            (item.message.due_ms, item.is_changed) = (now_ms, true);
+        }
+    }
+
+    /// Returns whether `take_progress` has changes left to report.
+    pub(crate) fn has_changes(&self) -> bool {
+        self.items.values().any(|item| item.is_changed)
+    }
+
     /// Drops a listed message that a newer one replaces.
     pub(crate) fn supersede(&mut self, sequence: u32) {
         let item = self.items.entry(sequence).or_default();

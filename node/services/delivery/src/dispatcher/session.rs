@@ -1,6 +1,6 @@
 //! Delivers one event's outbox to one destination: fills the queue, starts the attempts and records their outcomes.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::pin::pin;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -21,21 +21,31 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::destination::{AttemptResult, Destination, EventState, MakeContext, is_webhook};
 use super::queue::{Job, Queue, Reordering};
-use super::window::Unrecorded;
+use super::window::{Transfer, Unrecorded};
 use super::{CHANNELS, Dispatcher, RECORD_EVERY, serves};
 use crate::context::{RenderContext, SaleFacts};
 use crate::messages::Draft;
 
 /// The most outbox entries that one read of the sale examines.
 const ENTRIES_MAX: u32 = 1_000;
-/// How long a mail server that hangs can delay the one that has replaced it.
-const ENDING_MAX: Duration = Duration::from_secs(60);
+/// How long a session waits for its attempts while the node stops.
+const STOPPING_MAX: Duration = Duration::from_secs(60);
+/// How long a replaced mail server may take to confirm a message that it has received. The new one then repeats it.
+const REPLACED_MAX: Duration = Duration::from_secs(10);
 /// How long a delivered message waits for others to share its log entry.
 const RECORD_DELAY: Duration = Duration::from_millis(30);
 /// How long a record can keep slots from other sales. By default, a leader that is cut off is replaced sooner.
 const STALL_AFTER: Duration = Duration::from_secs(2);
 
 type Finished = (Job, Option<Permit>, AttemptResult);
+
+/// Why a session must end although it has messages left.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    Stopping,
+    /// The organiser's mail server has been replaced, or its settings have changed.
+    Replaced,
+}
 
 pub struct Session<'a> {
     /// As the first field, it cancels its claims before `attempts` frees any slot.
@@ -49,6 +59,8 @@ pub struct Session<'a> {
     reset_count: u32,
     queue: Queue,
     attempts: JoinSet<Finished>,
+    /// The state of each attempt, by its message's sequence number.
+    transfers: BTreeMap<u32, Transfer>,
     receipts: Vec<Service>,
     /// When the sale was last read, and its clock at that time in Unix milliseconds.
     read_at: (Instant, u64),
@@ -73,7 +85,7 @@ impl<'a> Session<'a> {
         destination: &'a Arc<Destination>,
         sale: &'a SaleHandle,
         from: &OutboxCursor,
-        is_outdated: impl Fn() -> bool + Send,
+        must_end: impl Fn() -> Option<Ending> + Send,
     ) -> anyhow::Result<()> {
         let read = sale.read(|sale| {
             let has_secret = sale.ticket_secret().is_some();
@@ -95,18 +107,24 @@ impl<'a> Session<'a> {
             reset_count,
             queue: Queue::new(from, reordering, destination.config.connections()),
             attempts: JoinSet::new(),
+            transfers: BTreeMap::new(),
             receipts: Vec::new(),
             read_at: (Instant::now(), 0),
             is_behind: false,
         };
         let mut current_at = Instant::now();
         while let Some(event) = session.refill().await? {
-            // Attempts in flight finish first, or the next session would repeat them.
-            let is_ending = is_outdated();
-            if !is_ending {
-                current_at = Instant::now();
+            let ending = must_end();
+            match ending {
+                None => current_at = Instant::now(),
+                Some(Ending::Stopping) => {}
+                Some(Ending::Replaced) => {
+                    session.unrecorded.cancel_claims();
+                    let now_ms = session.now_ms();
+                    session.queue.end_backoffs(now_ms);
+                }
             }
-            let event = (!is_ending).then_some(&event);
+            let event = ending.is_none().then_some(&event);
             let refill_at = Instant::now() + RECORD_EVERY;
             loop {
                 session.send(event, refill_at).await?;
@@ -115,8 +133,12 @@ impl<'a> Session<'a> {
                     break;
                 }
             }
-            let may_end = session.is_settled() || current_at.elapsed() > ENDING_MAX;
-            if session.queue.is_empty() || (is_ending && may_end) {
+            // Messages that may have arrived are recorded first, or the next session would repeat them.
+            let may_end = ending.is_some_and(|ending| match ending {
+                Ending::Stopping => session.is_settled() || current_at.elapsed() > STOPPING_MAX,
+                Ending::Replaced => session.can_abandon_attempts() || current_at.elapsed() > REPLACED_MAX,
+            });
+            if session.queue.is_empty() || may_end {
                 break;
             }
         }
@@ -212,6 +234,7 @@ impl<'a> Session<'a> {
     }
 
     fn finish(&mut self, (job, permit, AttemptResult { outcome, receipt, slot }): Finished) {
+        self.transfers.remove(&job.sequence);
         let is_healthy = self.queue.finish(job, outcome, self.now_ms());
         if let Some((permit, is_healthy)) = permit.zip(is_healthy) {
             permit.record_outcome(is_healthy);
@@ -244,6 +267,7 @@ impl<'a> Session<'a> {
             self.queue.begin(job);
             self.in_flight = Some(Arc::clone(&in_flight));
             let claim = self.unrecorded.claim(&self.destination.window);
+            self.transfers.insert(job.sequence, claim.transfer());
             let attempt = Arc::clone(self.destination).attempt(Arc::clone(event), job, claim);
             self.attempts.spawn(async move { (job, permit, attempt.await) });
         }
@@ -288,6 +312,11 @@ impl<'a> Session<'a> {
 
     fn is_settled(&self) -> bool {
         self.attempts.is_empty() && self.unrecorded.count() == 0
+    }
+
+    /// Returns whether everything is recorded, and no attempt has got as far as handing its message over.
+    fn can_abandon_attempts(&self) -> bool {
+        self.unrecorded.count() == 0 && !self.queue.has_changes() && !self.transfers.values().any(Transfer::has_begun)
     }
 
     fn now_ms(&self) -> u64 {

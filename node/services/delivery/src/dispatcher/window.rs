@@ -5,6 +5,7 @@
 //! stops sending and gives its slots back, because other events and sign-in emails share the connections.
 
 use std::cell::{Cell, OnceCell};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 
 use tokio::runtime::Handle;
@@ -29,6 +30,17 @@ pub struct Claim {
     recorder: Weak<()>,
     slot: OnceCell<Option<Slot>>,
     was_refused: Cell<bool>,
+    transfer: Transfer,
+}
+
+/// Shows whether an attempt may have handed its message over. Until then, it can be abandoned without a repeat.
+#[derive(Clone, Default)]
+pub(crate) struct Transfer(Arc<AtomicBool>);
+
+impl Transfer {
+    pub(crate) fn has_begun(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
 }
 
 /// One sale's share of the window: its claims, and the deliveries that await their record.
@@ -100,6 +112,7 @@ impl Window {
             recorder: Arc::downgrade(recorder),
             slot: OnceCell::new(),
             was_refused: Cell::new(false),
+            transfer: Transfer::default(),
         }
     }
 }
@@ -111,7 +124,12 @@ impl Claim {
         let is_wanted = || self.recorder.strong_count() > 0;
         let may_send = is_wanted() && self.slot.get_or_init(acquire).is_some() && is_wanted();
         self.was_refused.set(!may_send);
+        self.transfer.0.fetch_or(may_send, Ordering::SeqCst);
         may_send
+    }
+
+    pub(crate) fn transfer(&self) -> Transfer {
+        self.transfer.clone()
     }
 
     pub(crate) fn was_refused(&self) -> bool {

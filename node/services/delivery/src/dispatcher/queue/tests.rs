@@ -266,3 +266,18 @@ fn only_accepted_messages_are_recorded_as_delivered() {
     }
     assert_eq!(queue.take_progress().unwrap().delivered, [3]);
 }
+
+#[test]
+fn deferred_message_is_due_at_once_for_a_new_server() {
+    let mut simulation = Simulation::new(Reordering::Free, 1, [1]);
+    let after = Some(std::time::Duration::from_secs(3_600));
+    simulation.advance(1_000, |_| Some(DeliveryError::Deferred { why: String::from("try later").into(), after }));
+    assert!(simulation.position.retrying[0].due_ms > 60 * MINUTE_MS);
+    simulation.queue.end_backoffs(simulation.now_ms);
+    assert!(simulation.queue.has_changes());
+    simulation.record();
+    assert!(!simulation.queue.has_changes());
+    simulation.queue = Queue::new(&simulation.position, Reordering::Free, 1);
+    simulation.advance(500, |_| None);
+    assert_eq!(simulation.received, [(1, 0)]);
+}
