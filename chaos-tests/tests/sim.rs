@@ -96,6 +96,12 @@ fn clusters_that_began_with_one_node_keep_their_history() {
     run_commit_seeds(4, &["--grown", "--faults", "drain_and_promote"]);
 }
 
+#[test]
+#[ignore = "slow: simulates whole clusters"]
+fn replicas_are_raised_during_sales_and_faults() {
+    run_commit_seeds(2, &["--raised-replicas"]);
+}
+
 /// Combines a poison pill and a divergent replica with faults that complicate their handling.
 #[test]
 #[ignore = "slow: simulates whole clusters"]

@@ -27,7 +27,7 @@ pub struct Config {
     pub secret: String,
     /// How many sale groups a new cluster gets.
     pub sale_groups: u32,
-    /// The number of replicas of each group.
+    /// The number of replicas of each group, unless the map has one. See `Map::replicas_or`.
     pub replicas: usize,
     /// This node's location, or empty if unspecified. Nodes in the same site and zone may fail together.
     pub site: String,

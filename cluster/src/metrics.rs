@@ -68,7 +68,7 @@ impl ClusterMetrics {
             underreplicated: node_gauge(
                 "onsale_cluster_underreplicated_groups",
                 "Groups on this node whose live voters tolerate fewer failures than \
-             cluster.replicas requires.",
+             the number of replicas requires.",
             )?,
             absent_nodes: node_gauge(
                 "onsale_cluster_absent_nodes",

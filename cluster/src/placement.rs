@@ -68,7 +68,7 @@ pub(crate) fn plan(map: &Map, observed: &ObservedCluster, sale_groups: u32, repl
 }
 
 /// Returns the nodes that may hold replicas and vote.
-fn active_nodes(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
+pub(crate) fn active_nodes(map: &Map) -> impl Iterator<Item = NodeId> + '_ {
     map.nodes.values().filter(|node| node.state == NodeState::Active && !map.is_absent(node.id)).map(|node| node.id)
 }
 

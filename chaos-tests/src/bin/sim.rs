@@ -42,6 +42,9 @@ struct Args {
     /// Start every run with one node, and grow the cluster.
     #[arg(long, conflicts_with = "power_cuts")]
     grown: bool,
+    /// Grow every cluster from one node to five, and then raise the number of replicas from three to five.
+    #[arg(long, conflicts_with_all = ["power_cuts", "rush", "repairs", "product", "loss", "large", "takeovers"])]
+    raised_replicas: bool,
     /// Give every sale a waiting room.
     #[arg(long)]
     rooms: bool,
@@ -298,6 +301,7 @@ fn plan_arguments(args: &Args) -> Vec<String> {
     let flags = [
         (args.power_cuts, "--power-cuts"),
         (args.grown, "--grown"),
+        (args.raised_replicas, "--raised-replicas"),
         (args.rooms, "--rooms"),
         (args.prices, "--prices"),
         (args.rush, "--rush"),
@@ -338,6 +342,9 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
     };
     if args.grown {
         plan = plan.grown();
+    }
+    if args.raised_replicas {
+        plan = plan.with_raised_replicas();
     }
     if args.large {
         plan = plan.large();

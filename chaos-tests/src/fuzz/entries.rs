@@ -194,6 +194,7 @@ fn changes() -> Vec<Change> {
             partner_id: 40_000,
             action: Some(log::change_sellers::Action::AddAgent("Kiosk".to_owned())),
         }),
+        Change::SetReplicas(5),
         Change::SetReferenceSalt(vec![7; 16].into()),
         Change::RequireSecondFactor(log::RequireSecondFactor { organiser: "us".to_owned(), is_required: true }),
         Change::DropKeptDefault(log::KeptDefault::OpenMetrics.into()),

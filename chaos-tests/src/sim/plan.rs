@@ -38,7 +38,10 @@ pub struct Plan {
     pub nodes: u64,
     /// How long node 1 sells alone before the others join. `None` means that all nodes are founders.
     pub solo_time: Option<Duration>,
+    /// The number of replicas in the fully grown cluster.
     pub replicas: usize,
+    /// Whether the nodes are configured for three replicas, and an operator raises the number once they have joined.
+    pub raises_replicas: bool,
     pub sale_groups: u32,
     pub sales: u64,
     /// The venue's rows of ten seats, and its standing places.
@@ -171,6 +174,7 @@ impl Plan {
             nodes,
             solo_time: None,
             replicas: if nodes >= 5 && rng.random_bool(0.5) { 5 } else { 3 },
+            raises_replicas: false,
             sale_groups: rng.random_range(1..=3),
             sales: rng.random_range(1..=3),
             rows: rng.random_range(3..=20),
@@ -221,14 +225,20 @@ impl Plan {
     }
 
     /// Draws passes, trips and slots for one run in three, and takeovers for one in three of those with three founders.
-    /// One run in four gets the product workload; the seed in `corpus/` that has these extras does not. `from_seed`
-    /// leaves all three out, so that regression seeds and the searches for deliberate bugs keep their runs.
+    /// One run in four gets the product workload; the seed in `corpus/` that has these extras does not. A cluster that
+    /// grows to five nodes raises its replicas.
+    ///
+    /// `from_seed` leaves all these out, so that regression seeds and the searches for deliberate bugs keep their
+    /// runs.
     pub fn with_drawn_extras(mut self) -> Plan {
         let mut rng = StdRng::seed_from_u64(self.seed ^ EXTRAS_SEED);
         self.has_inventory = rng.random_range(0..3) == 0;
         if self.seed % 4 == 2 {
             self.has_product = true;
             self.sale_groups = self.sale_groups.max(2);
+        }
+        if self.solo_time.is_some() && self.nodes == 5 {
+            self = self.with_raised_replicas();
         }
         if self.founders() == 3 {
             match rng.random_range(0..6) {
@@ -299,6 +309,11 @@ impl Plan {
             faults,
             ..self
         }
+    }
+
+    /// Changes the plan so that the cluster grows from one node to five, and then from three replicas to five.
+    pub fn with_raised_replicas(self) -> Plan {
+        Plan { nodes: 5, replicas: 5, raises_replicas: true, ..self.grown() }
     }
 
     /// Changes the plan to twelve founders, so that most nodes have no replica of a given sale.
@@ -623,7 +638,7 @@ impl Plan {
                 listen_address: peer_address(id),
                 secret: SECRET.into(),
                 sale_groups: self.sale_groups,
-                replicas: self.replicas,
+                replicas: if self.raises_replicas { 3 } else { self.replicas },
                 zone: if self.repairs { (id % 3).to_string() } else { String::new() },
                 site: if self.has_second_site() { site.name.into() } else { String::new() },
                 repair_after_ms: if self.repairs { 1_000 } else { 0 },
@@ -732,9 +747,9 @@ impl fmt::Display for Plan {
         let names: Vec<_> = self.faults.iter().map(|kind| kind.name()).collect();
         write!(
             f,
-            "seed {}: {} nodes{}, {} replicas, {} sale groups, {} sales of {} seats, {} buyers, {} % of calls in sessions, \
-             {}{}{}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, snapshot after {} KiB, \
-             {} s of faults: {}",
+            "seed {}: {} nodes{}, {} replicas{}, {} sale groups, {} sales of {} seats, {} buyers, \
+             {} % of calls in sessions, {}{}{}{}{}election {}-{} ms, latency {}-{} ms, sync {:?} ms, \
+             snapshot after {} KiB, {} s of faults: {}",
             self.seed,
             self.nodes,
             match self.solo_time {
@@ -742,6 +757,7 @@ impl fmt::Display for Plan {
                 None => String::new(),
             },
             self.replicas,
+            if self.raises_replicas { " raised from 3" } else { "" },
             self.sale_groups,
             self.sales,
             self.rows * 10 + self.standing() as usize,

@@ -48,6 +48,8 @@ pub enum Step {
     Add(NodeId),
     Promote(NodeId),
     Drain(NodeId),
+    /// Sets the number of replicas of each sale group.
+    SetReplicas(u32),
     /// Waits at most this long for a drained node to lose its replicas. They stay if no other node can take them.
     AwaitDrain(NodeId, Duration),
     /// Kills the process, and restarts it after this time.
@@ -326,6 +328,7 @@ async fn execute(handle: NodeHandle, monitor: ApplyMonitor, step: Step) -> Resul
         }
         Step::Promote(node) => cluster.promote(node).await,
         Step::Drain(node) => cluster.drain(node).await,
+        Step::SetReplicas(count) => cluster.set_replica_count(count).await,
         Step::Remove(node) => match cluster.map().nodes.get(&node).map(|entry| entry.state) {
             // Removed already, by an attempt whose answer was lost.
             None => Ok(()),

@@ -454,7 +454,7 @@ pub(super) fn open_shop(sim: &mut Simulator, plan: &Arc<Plan>, api_keys: ApiKeys
     shop
 }
 
-/// Adds the remaining nodes one by one, during the sale and some faults.
+/// Adds the remaining nodes one by one, and any further replicas, during the sale and some faults.
 fn grow(sim: &mut Simulator, plan: &Plan, shop: &Shop, nemesis: &mut Nemesis) -> Result<(), String> {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ GROWTH_SEED);
     let deadline = sim.elapsed() + plan.election_limit() + GROWTH_TIMEOUT;
@@ -473,6 +473,9 @@ fn grow(sim: &mut Simulator, plan: &Plan, shop: &Shop, nemesis: &mut Nemesis) ->
         sim.add(node);
         run_steps(sim, &[Step::Add(node), Step::Promote(node)], vec![node])?;
         shop.add_node(node);
+    }
+    if plan.raises_replicas {
+        run_steps(sim, &[Step::SetReplicas(plan.replicas as u32)], Vec::new())?;
     }
     run_steps(sim, &[Step::Settle], Vec::new())?;
     nemesis.finish_growth();

@@ -136,6 +136,7 @@ pub fn draft_audit_record(change: &Change, principal: impl FnOnce() -> Option<By
         Change::PutNode(put) => (format!("node {}", put.node_id), 0),
         Change::DescribeNode(node) if node.is_absent => (format!("node {} is absent", node.node_id), 0),
         Change::DescribeNode(node) => (format!("node {} is present", node.node_id), 0),
+        Change::SetReplicas(count) => (format!("{count} replicas"), 0),
         Change::PutPartner(put) => (format!("partner {}", put.partner_id), 0),
         Change::PutKey(put) => (format!("key {}", put.key_id), 0),
         Change::ReplaceKey(replace) => (format!("key {}", replace.after.as_ref()?.key_id), 0),

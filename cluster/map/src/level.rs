@@ -46,6 +46,8 @@ pub const PROTECTED_BACKUPS: Level = 5;
 pub(crate) const STOPPED_WEBHOOKS: Level = 5;
 /// The map records that a configured webhook has answered 410.
 pub const DISABLED_WEBHOOKS: Level = 5;
+/// The map stores the number of replicas.
+pub const REPLICA_COUNT: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;
 

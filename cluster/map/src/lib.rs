@@ -31,6 +31,7 @@ mod profile;
 mod recovery;
 mod rehearsal;
 mod rejection;
+mod replicas;
 mod revoked_tokens;
 mod rewind;
 mod rollout;
@@ -70,6 +71,7 @@ pub use pass_key::PassKey;
 pub use profile::Profile;
 pub use recovery::add_recovery_notes;
 pub use rejection::MapRejection;
+pub use replicas::REPLICA_COUNTS;
 pub use revoked_tokens::{RevokedTokens, TokenId, TokenList, TokenScope};
 pub use rewind::{RewindReport, UndoneChanges};
 pub use sale::{SaleEntry, SaleState};
@@ -94,6 +96,8 @@ pub struct Map {
     /// The state of forced takeovers by a standby site.
     pub fencing: Fencing,
     pub groups: BTreeMap<GroupId, Placement>,
+    /// The number of replicas that an operator has chosen. See [`Map::replicas_or`].
+    pub replicas: Option<u32>,
     pub sales: BTreeMap<u64, SaleEntry>,
     pub organisers: BTreeMap<u64, SaleEntry>,
     /// The group assignments of sales that have started a move between groups.
@@ -170,6 +174,7 @@ impl Map {
             Change::DescribeNode(describe) => self.describe_node(describe),
             Change::SwitchSite(switch) => self.switch_site(switch),
             Change::PutGroup(put) => self.put_group(put),
+            Change::SetReplicas(count) => self.set_replicas(*count),
             Change::ReserveSale(reserve) => self.reserve_sale(reserve),
             Change::SetSaleState(set) => self.set_sale_state(set),
             Change::PutPartner(put) => self.put_partner(put),

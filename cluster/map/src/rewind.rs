@@ -78,6 +78,7 @@ impl Map {
             // Switched off by every restore, because the location belongs to the original cluster.
             backup: _,
             // Kept.
+            replicas,
             partners,
             sellers,
             trusts,
@@ -118,6 +119,8 @@ impl Map {
         } = self;
 
         // Take the later version of everything that is kept.
+        report.note_kept("number of replicas", later.replicas.filter(|count| *replicas != Some(*count)));
+        *replicas = later.replicas;
         report.keep("partner", partners, &later.partners);
         report.keep("mail server of organiser", mail_servers, &later.mail_servers);
         report.keep("single sign-on of organiser", identity_providers, &later.identity_providers);

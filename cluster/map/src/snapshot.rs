@@ -31,6 +31,7 @@ impl Map {
             descriptions,
             fencing,
             groups,
+            replicas,
             sales,
             assignments,
             partners,
@@ -105,6 +106,7 @@ impl Map {
             keys: keys.values().map(ApiKey::to_proto).collect(),
             pass_keys: pass_keys.iter().map(PassKey::to_proto).collect(),
             trusts: trusts.iter().map(|((sale_id, partner_id), trust)| trust.to_proto(*sale_id, *partner_id)).collect(),
+            replicas: replicas.unwrap_or_default(),
             version: *version,
             keyring: keyring.clone(),
             backup: backup.clone(),
@@ -159,6 +161,7 @@ impl Map {
             descriptions,
             fencing,
             groups,
+            replicas,
             sales,
             assignments,
             partners,
@@ -212,6 +215,7 @@ impl Map {
             raised => raised,
         };
         let mut map = Map {
+            replicas: (replicas > 0).then_some(replicas),
             restore_id,
             rollout_lock,
             recovery: recovery.map(Into::into),

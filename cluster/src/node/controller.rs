@@ -105,7 +105,7 @@ impl Node {
             state.transfer = None;
         }
         let config = &self.config;
-        let steps = plan(&map, &observed, config.sale_groups, config.replicas);
+        let steps = plan(&map, &observed, config.sale_groups, map.replicas_or(config.replicas));
         for step in steps {
             tracing::info!(?step, "placement");
             match step {

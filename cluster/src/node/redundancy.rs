@@ -1,14 +1,33 @@
-//! Guards the number of failures that each group tolerates, and reports groups that tolerate too few.
+//! Sets and guards the number of failures that each group tolerates, and reports groups that tolerate too few.
 
 use onsale_log::v1::PutGroup;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{GroupId, Map, NodeId, NodeState};
 
 use super::{AdminFailure, Cluster, Node};
-use crate::placement::tolerated_failures;
+use crate::placement::{active_nodes, tolerated_failures};
 
 impl Cluster {
-    /// Returns the groups known here that tolerate fewer failures than `cluster.replicas` promises.
+    /// Returns the number of replicas that each sale group should have.
+    pub fn replica_count(&self) -> usize {
+        self.map().replicas_or(self.inner.config.replicas)
+    }
+
+    /// Stores the number of replicas in the map. The placement controller then adds or removes them one at a time.
+    pub async fn set_replica_count(&self, count: u32) -> Result<(), AdminFailure> {
+        let active = active_nodes(&self.map()).count();
+        // A cluster with fewer nodes than replicas may keep or lower its number.
+        if count as usize > active.max(self.replica_count()) {
+            return Err(AdminFailure::Refused(format!(
+                "{count} replicas need {count} active nodes, and the cluster has {active}. Join and promote more \
+                 nodes first"
+            )));
+        }
+        self.change_map(Change::SetReplicas(count)).await?;
+        Ok(())
+    }
+
+    /// Returns the groups known here that tolerate fewer failures than the number of replicas promises.
     pub fn underreplicated_groups(&self) -> Vec<GroupId> {
         self.inner.underreplicated_groups()
     }
@@ -53,7 +72,7 @@ impl Node {
         let reduced = self.replicas.all().into_iter().filter(|(_, replica)| {
             let voters = replica.status().voters;
             // A majority must remain after the promised number of further failures.
-            let needed = voters.len() / 2 + 1 + tolerated_failures(self.config.replicas);
+            let needed = voters.len() / 2 + 1 + tolerated_failures(map.replicas_or(self.config.replicas));
             !voters.is_empty() && voters.intersection(&alive).count() < needed
         });
         reduced.map(|(group, _)| group).collect()

@@ -261,7 +261,7 @@ impl Node {
     fn site_change(&self, map: &Map, nodes: Vec<NodeId>, forced: Option<&ForcedTakeover>) -> Change {
         let groups = map.groups.iter().map(|(group, placement)| PutGroup {
             group_id: *group,
-            replicas: place_on(map, &nodes, *group, self.config.replicas),
+            replicas: place_on(map, &nodes, *group, map.replicas_or(self.config.replicas)),
             expected_epoch: placement.epoch,
         });
         Change::SwitchSite(SwitchSite {

@@ -1,6 +1,7 @@
 //! Plans which nodes hold each group's replicas. New groups are spread round robin. After that, one replica at a time
-//! is moved off a draining or absent node, added to a group that has too few, or moved to spread zones and balance the
-//! load. A move whose target fails is redirected, because all other moves wait for it.
+//! is moved off a draining or absent node, added to a group that has too few, dropped from one that has too many, or
+//! moved to spread zones and balance the load. A move whose target fails is redirected, because all other moves wait
+//! for it.
 
 use std::collections::BTreeMap;
 
@@ -42,6 +43,7 @@ pub(super) fn move_one(map: &Map, observed: &ObservedCluster, replicas: usize) -
     }
     evacuate(map, observed, &load, replicas)
         .or_else(|| add_missing(map, observed, &load, replicas))
+        .or_else(|| drop_surplus(map, observed, &load))
         .or_else(|| spread(map, observed, &load))
         .or_else(|| rebalance(map, observed, &load))
 }
@@ -150,6 +152,22 @@ fn add_missing(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, us
         let mut more = placement.replicas.clone();
         more.push(to);
         Some(place(*group, placement, more))
+    })
+}
+
+/// Drops a replica of a group that has more than an operator has chosen. A node's setting never drops one, because the
+/// nodes' settings may differ.
+fn drop_surplus(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
+    let chosen = map.replicas? as usize;
+    let mut oversized = map.groups.iter().filter(|(_, placement)| placement.replicas.len() > chosen);
+    oversized.find_map(|(group, placement)| {
+        let leaving = placement.replicas.iter().copied().max_by_key(|node| {
+            let crowding = zone_count(map, *node, &placement.replicas);
+            (!observed.alive.contains(node), crowding, load.get(node), *node)
+        })?;
+        let staying = staying(placement, Some(leaving));
+        let live = staying.iter().filter(|node| observed.alive.contains(node)).count();
+        (live * 2 > staying.len()).then(|| place(*group, placement, staying))
     })
 }
 

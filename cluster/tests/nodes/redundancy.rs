@@ -57,6 +57,45 @@ fn removing_one_of_three_needs_the_operators_consent() {
 }
 
 #[test]
+fn number_of_replicas_changes_while_groups_commit() {
+    let mut test = Harness::new(3, |_| {});
+    let cluster = test.node(1).cluster.clone();
+    test.commit(1, 1);
+    for node in [4, 5] {
+        join(&mut test, node, 1);
+    }
+    let error = test.run_on(1, cluster.set_replica_count(5)).unwrap_err();
+    assert!(error.to_string().contains("5 active nodes, and the cluster has 3"), "{error}");
+    for node in [4, 5] {
+        test.promote(node, 1);
+    }
+    test.wait_until("the number is raised", |test| test.run_on(1, cluster.set_replica_count(5)).is_ok());
+    test.commit(1, 2);
+    test.wait_until("all five vote", |test| (1..=5).all(|node| all_vote(test, node, &[1, 2, 3, 4, 5])));
+
+    // The number outlasts a restart with the setting of three, and two nodes may now fail.
+    test.restart(1);
+    test.wait_until("node 1 is ready", |test| test.node(1).cluster.ready());
+    let cluster = test.node(1).cluster.clone();
+    test.wait_until("it knows the number", |_| cluster.replica_count() == 5);
+    let killed = [2, 3].map(|node| (node, test.kill(node)));
+    test.commit(1, 3);
+    for (node, (log, snapshots)) in killed {
+        test.start_on(node, log, snapshots);
+    }
+    test.until_all_have(1, &[1, 2, 3]);
+
+    test.wait_until("the number is lowered", |test| test.run_on(1, cluster.set_replica_count(3)).is_ok());
+    test.wait_until("each sale group has three voters", |test| {
+        [1, 2].into_iter().all(|group| {
+            test.status(test.leader(group), group).is_some_and(|status| status.settled && status.voters.len() == 3)
+        })
+    });
+    test.commit(1, 4);
+    test.wait_until("nothing is lost", |test| test.applied_numbers(test.leader(1), 1) == [1, 2, 3, 4]);
+}
+
+#[test]
 fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
     let mut test = Harness::new(1, |_| {});
     let cluster = test.node(1).cluster.clone();
@@ -82,7 +121,7 @@ fn removed_node_is_not_ready_even_if_it_missed_its_removal() {
 fn promoted_node_gets_no_vote_until_it_answers() {
     let mut test = Harness::new(1, |_| {});
     let cluster = test.node(1).cluster.clone();
-    assert_eq!(cluster.underreplicated_groups(), []);
+    assert_eq!(cluster.underreplicated_groups(), [0_u32; 0]);
     join(&mut test, 2, 1);
     let (log, snapshots) = test.kill(2);
     test.promote(2, 1);

@@ -45,6 +45,29 @@ pub fn remove(client: &Client, node: u64, accept_reduced_redundancy: bool) -> Re
     Ok(Output::done(&format!("node {node} was removed from the cluster")))
 }
 
+pub fn show_replicas(client: &Client) -> Result<Output> {
+    let wanted = client.send(&api::GetReplicas {})?;
+    let list = client.send(&api::list_groups())?;
+    // The root group, whose ID is 0, has up to five voters whatever the number is.
+    let groups = Vec::from_iter(list.groups.iter().filter(|group| group.group_id != 0));
+    let complete = groups.iter().filter(|it| !it.members_changing && it.voters.len() == wanted.replicas as usize);
+    let source = if wanted.is_set { "set for the whole cluster" } else { "from this node's `cluster.replicas`" };
+    let text = format!(
+        "replicas per group: {} ({source})\ngroups with that many: {} of {}",
+        wanted.replicas,
+        complete.count(),
+        groups.len()
+    );
+    Output::new(&wanted, text)
+}
+
+pub fn set_replicas(client: &Client, body: api::ReplicasChange) -> Result<Output> {
+    let set = client.send(&api::SetReplicas { body })?;
+    let text =
+        format!("the number of replicas is now {}. `onsale ctl nodes replicas` shows the progress", set.replicas);
+    Output::new(&set, text)
+}
+
 pub fn recover(client: &Client, body: Recover) -> Result<Output> {
     let takeover = client.with_timeout(standby::WATCH_TIMEOUT).send(&api::RecoverCluster { body })?;
     // `forced_from` is set only if a takeover was actually forced.

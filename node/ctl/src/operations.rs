@@ -173,6 +173,10 @@ pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
         }
         Nodes::Promote { node } => nodes::promote(client, node),
         Nodes::Drain { node } => nodes::drain(client, node),
+        Nodes::Replicas { count: None, .. } => nodes::show_replicas(client),
+        Nodes::Replicas { count: Some(replicas), accept_reduced_redundancy } => {
+            nodes::set_replicas(client, api::ReplicasChange { replicas, accept_reduced_redundancy })
+        }
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
         Nodes::SetAddress { node, peer_address, partner_address, http_address } => {
             let text = format!("node {node} now has the peer address {peer_address}");

@@ -101,6 +101,11 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
                 }] }),
                 "the node already has these addresses",
             ),
+            Nodes::Replicas { count: Some(count), .. } => (
+                api::request::<api::GetReplicas>(),
+                json!({ "replicas": count, "is_set": true }),
+                "the cluster already has this number of replicas",
+            ),
             Nodes::LogFilter { node, filter: Some(filter) } => (
                 api::GetLogFilter { node_id: *node }.write().ok()?,
                 json!({ "filter": filter }),

@@ -130,7 +130,7 @@ pub struct ClusterConfig {
     pub join: String,
     /// The number of Raft groups for sales in a new cluster.
     pub sale_groups: u32,
-    /// The number of replicas of each group, capped at the number of nodes.
+    /// The number of replicas of each group, capped at the number of nodes. A number in the cluster map overrides it.
     pub replicas: u32,
     /// If a node is unreachable for this long, its replicas and its vote move outside on-sales. 0 disables this.
     pub repair_after_s: u32,

@@ -53,6 +53,23 @@ fn draining_node_gives_up_one_of_two_replicas_but_not_one_of_three() {
     assert_eq!(next(&[(1, A), (2, A), (3, D)], &[1, 2, 3]), []);
 }
 
+#[test]
+fn surplus_replicas_are_dropped_only_for_a_chosen_number_and_dead_ones_first() {
+    let nodes = [1, 2, 3, 4, 5].map(|id| (id, A));
+    let mut map = map(&nodes, &[(1, &[1, 2, 3, 4, 5])]);
+    let next = |map: &Map, dead: &[NodeId]| {
+        let mut observed = observed(map, &[(1, 1)]);
+        observed.alive.retain(|node| !dead.contains(node));
+        plan(map, &observed, 1, 3)
+    };
+    assert_eq!(next(&map, &[]), []);
+    map.replicas = Some(3);
+    assert_eq!(next(&map, &[]), [place_step(1, &[1, 2, 3, 4], 1)]);
+    assert_eq!(next(&map, &[2]), [place_step(1, &[1, 3, 4, 5], 1)]);
+    // Four replicas would have no live majority.
+    assert_eq!(next(&map, &[2, 3, 4]), []);
+}
+
 proptest! {
     #[test]
     fn root_voters_never_tolerate_fewer_failures(

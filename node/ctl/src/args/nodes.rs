@@ -87,6 +87,14 @@ pub enum Nodes {
         #[arg(long)]
         accept_reduced_redundancy: bool,
     },
+    /// Show the number of replicas of each group, or change it for the whole cluster while it sells.
+    Replicas {
+        /// New number: 1, 3, 5 or 7. Raising it needs as many active nodes. It overrides `cluster.replicas`.
+        count: Option<u32>,
+        /// Allow a lower number, with which the cluster tolerates fewer failures.
+        #[arg(long, requires = "count")]
+        accept_reduced_redundancy: bool,
+    },
     /// Show a node's log filter, or change it until the node restarts.
     LogFilter {
         /// Node ID, from `nodes list`.

@@ -8,15 +8,16 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operation::{MessageIds, Reply};
 use onsale_api::operations::platform::nodes::{
-    DrainNode, GetLogFilter, GetSampling, ListGroups, ListNodes, PromoteNode, RebuildReplica, RemoveNode, ReplaceNode,
-    SetLogFilter, SetNodeAddresses, SetSampling, TakeSnapshot, TransferLeadership,
+    DrainNode, GetLogFilter, GetReplicas, GetSampling, ListGroups, ListNodes, PromoteNode, RebuildReplica, RemoveNode,
+    ReplaceNode, Replicas, ReplicasChange, SetLogFilter, SetNodeAddresses, SetReplicas, SetSampling, TakeSnapshot,
+    TransferLeadership,
 };
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{Join, Transfer};
 use onsale_api::responses::{FatalZone, GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
 use onsale_cluster::{DigestStatus, GroupStatus, ReplicaState};
 use onsale_log::v1::PutNode;
-use onsale_map::{GroupId, NodeId, NodeState, ROOT_GROUP};
+use onsale_map::{GroupId, NodeId, NodeState, REPLICA_COUNTS, ROOT_GROUP, level};
 use serde::de::DeserializeOwned;
 
 use crate::PlatformAdmin;
@@ -35,6 +36,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::replace_node);
     routes.add(PlatformAdmin::set_addresses);
     routes.add(PlatformAdmin::remove_node);
+    routes.add(PlatformAdmin::get_replicas);
+    routes.add(PlatformAdmin::set_replicas);
     routes.add(PlatformAdmin::list_groups);
     routes.add(PlatformAdmin::transfer_leadership);
     routes.add(PlatformAdmin::take_snapshot);
@@ -173,6 +176,30 @@ impl PlatformAdmin {
             result.map_err(|failure| self.node.admin_failed(failure))?;
         }
         self.node.parts.cluster.remove(node_id).await.map_err(|failure| self.node.admin_failed(failure))
+    }
+
+    async fn get_replicas(&self, _: &Call, _: GetReplicas) -> Answer<Replicas> {
+        let cluster = &self.node.parts.cluster;
+        Ok(Replicas { replicas: cluster.replica_count() as u32, is_set: cluster.map().replicas.is_some() })
+    }
+
+    async fn set_replicas(&self, _: &Call, SetReplicas { body }: SetReplicas) -> Answer<Replicas> {
+        let ReplicasChange { replicas, accept_reduced_redundancy } = body;
+        self.node.require_level(level::REPLICA_COUNT)?;
+        if !REPLICA_COUNTS.contains(&replicas) {
+            return Err(Problem::bad_request(format!("replicas: must be 1, 3, 5 or 7, but is {replicas}")).into());
+        }
+        let cluster = &self.node.parts.cluster;
+        let current = cluster.replica_count();
+        if (replicas as usize) < current && !accept_reduced_redundancy {
+            let reason = format!(
+                "the cluster would tolerate fewer failures than with {current} replicas. To lower the number anyway, \
+                 pass --accept-reduced-redundancy"
+            );
+            return Err(Problem::new(Reason::Conflict, reason).into());
+        }
+        cluster.set_replica_count(replicas).await.map_err(|failure| self.node.admin_failed(failure))?;
+        Ok(Replicas { replicas, is_set: true })
     }
 
     /// Merges the views of all nodes, because each knows only its own replicas, and only a leader knows its followers' lag.

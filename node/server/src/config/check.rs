@@ -199,7 +199,7 @@ impl Config {
     fn check_cluster(&self) -> Result<(), SettingError> {
         let cluster = &self.cluster;
         range!(cluster.sale_groups, 1..=1024)?;
-        if ![1, 3, 5, 7].contains(&cluster.replicas) {
+        if !onsale_map::REPLICA_COUNTS.contains(&cluster.replicas) {
             let reason = format!("must be 1, 3, 5 or 7, but is {}", cluster.replicas);
             return Err(invalid_setting("cluster.replicas", reason));
         }

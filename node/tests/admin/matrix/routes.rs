@@ -45,6 +45,11 @@ pub fn policies() -> Vec<(&'static str, &'static str, Policy)> {
     policies
 }
 
+/// Creates what a GET operation reads, and returns a request for it that succeeds.
+pub fn sample_read(node: &TestNode, path: &'static str, policy: Policy) -> String {
+    Route { method: "GET", path, policy }.filled_path(node)
+}
+
 pub(super) fn rows() -> impl Iterator<Item = Box<dyn Row>> {
     let route = |(method, path, policy)| Route { method, path, policy };
     let mut routes: Vec<_> = policies().into_iter().map(route).collect();
@@ -601,6 +606,7 @@ impl Route {
             (_, "/v1/profile") => {
                 json!({ "name": "City Opera", "texts": { "en": { "message": "Welcome" } } })
             }
+            (_, "/v1/replicas") => json!({ "replicas": 3 }),
             (_, "/v1/nodes") => absent_node(9),
             (_, "/v1/nodes/{node_id}/replace") => json!({}),
             (_, "/v1/nodes/{node_id}/addresses") => {

@@ -62,6 +62,19 @@ operations! {
         body: SetAddresses,
     }
 
+    /// Returns the number of replicas that each group should have.
+    GetReplicas: GET "/v1/replicas" {
+        policy: needs(ReadNodes),
+        response: Replicas,
+    }
+
+    /// Sets the number of replicas for the whole cluster. The groups follow one replica at a time, while they sell.
+    SetReplicas: PUT "/v1/replicas" {
+        policy: needs(ManageNodes),
+        body: ReplicasChange,
+        response: Replicas,
+    }
+
     /// Returns a node's log filter.
     GetLogFilter: GET "/v1/nodes/{node_id}/log-filter" {
         policy: needs(ReadNodes),
@@ -132,6 +145,24 @@ pub struct RemoveQuery {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schemars(!skip_serializing_if)]
     pub accept_reduced_redundancy: bool,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReplicasChange {
+    /// 1, 3, 5 or 7. Raising the number needs as many active nodes.
+    pub replicas: u32,
+    /// Allows a lower number, with which the cluster tolerates fewer failures.
+    #[serde(default)]
+    pub accept_reduced_redundancy: bool,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct Replicas {
+    /// The number of replicas that each group should have. A cluster with fewer nodes keeps a replica on each.
+    pub replicas: u32,
+    /// Whether the number was set for the whole cluster. If not, it is the responding node's `cluster.replicas`.
+    pub is_set: bool,
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
