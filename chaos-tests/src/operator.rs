@@ -9,7 +9,8 @@
 //!                                └─► state     compares the state before and after a routine
 //! ```
 //!
-//! A seed determines the routines, their variants and the crashes, but not the timing.
+//! A seed determines the routines, their variants and the crashes, but not the timing. Odd seeds have five nodes, which
+//! share three replicas of each group, and even seeds have three.
 
 mod audit;
 mod browser;
@@ -53,7 +54,12 @@ const ROUTINES_PER_SEED: usize = 3;
 /// The timeout of every wait. It is long enough that only a failing seed reaches it, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A procedure from the manuals, or a fault. Each begins and ends with three active nodes.
+/// The number of nodes that each have every group.
+const SMALL: usize = 3;
+/// A number of nodes that exceeds the number of replicas.
+const LARGE: usize = 5;
+
+/// A procedure from the manuals, or a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Routine {
     Drain,
@@ -73,6 +79,20 @@ pub enum Routine {
     Clock,
     SingleClock,
     Partition,
+    Replicas,
+}
+
+impl Routine {
+    /// Returns the number of nodes with which the routine begins, in a cluster that usually has `usual`.
+    fn size(self, usual: usize) -> usize {
+        use Routine::*;
+        match self {
+            Drain | Promote | Replace | Restore | RestoreEarlier | Move | Erase | Shed | Upgrade | RotateKey => usual,
+            Replicas => LARGE,
+            // These go down to one or two nodes, need three spare machines, or make any node an event's leader.
+            Remove | Recover | SingleClock | TakeOver | ForceTakeOver | Clock | Partition => SMALL,
+        }
+    }
 }
 
 impl fmt::Display for Routine {
@@ -116,6 +136,8 @@ pub fn run(
 
 struct Operator {
     rng: StdRng,
+    /// The number of nodes between routines, once they run the current program.
+    size: usize,
     fleet: Fleet,
     shop: Arc<Shop>,
     crowd: Crowd,
@@ -164,6 +186,7 @@ impl Operator {
             feed: feed::Feed::default(),
             crowd: Crowd::new(&shop, buyers.into()),
             tally: Tally::new(),
+            size: if seed % 2 == 1 { LARGE } else { SMALL },
             rng,
             fleet,
             shop,
@@ -184,6 +207,8 @@ impl Operator {
     fn perform(&mut self, routine: Routine) -> Result<()> {
         self.count_case(&format!("routine {routine}"));
         self.crowd.start();
+        self.resize(routine.size(self.usual_size()))?;
+        self.count_case(&format!("routines on {} nodes", self.fleet.members.len()));
         self.crowd.burst()?;
         match routine {
             // Each routine is a method in `maintenance`, `disasters` or `faults`.
@@ -204,7 +229,9 @@ impl Operator {
             Routine::Clock => self.jump_clock(),
             Routine::SingleClock => self.jump_single_clock(),
             Routine::Partition => self.partition(),
+            Routine::Replicas => self.raise_replicas(),
         }?;
+        self.resize(self.usual_size())?;
         self.fleet.await_redundancy()?;
         self.crowd.finish()?;
         self.audit()?;
@@ -213,6 +240,11 @@ impl Operator {
             self.make_changes("changes by staff")?;
         }
         Ok(())
+    }
+
+    /// The last release reads only its own replicas, so it stays on three nodes.
+    fn usual_size(&self) -> usize {
+        if self.fleet.installed == self.fleet.current { self.size } else { SMALL }
     }
 
     /// Repeats a command of `onsale ctl` until it succeeds. A node may crash during the first attempt.

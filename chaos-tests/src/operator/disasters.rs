@@ -224,7 +224,7 @@ impl Operator {
         Ok(lost)
     }
 
-    /// Audits the recovered cluster, restarts the buyers, and grows the cluster back to three nodes.
+    /// Audits the recovered cluster, restarts the buyers, and grows the cluster to at least three nodes.
     fn reopen(&mut self, lost: &[u64]) -> Result<()> {
         self.fleet.await_redundancy()?;
         let report = self.read_report()?;
@@ -288,16 +288,20 @@ impl Operator {
         self.fleet.await_redundancy().map(drop)
     }
 
-    /// Waits until `nodes` have applied everything acknowledged so far. Returns the time at which the wait began.
+    /// Waits until the replicas on `nodes` have applied everything acknowledged so far. Returns the time at which the
+    /// wait began.
     pub(super) fn await_caught_up(&mut self, nodes: &[u64]) -> Result<u64> {
         let start_ms = now_ms();
         let before = self.fleet.await_redundancy()?;
         let goal = format!("nodes {nodes:?} have caught up");
+        let active = self.fleet.members.clone();
         self.fleet.await_groups(&goal, |group| {
             let earlier = before.iter().filter(|it| it.group_id == group.group_id);
             let replicas = earlier.flat_map(|it| &it.members);
             let last = replicas.map(|it| it.last_log).max();
-            nodes.iter().all(|node| {
+            // A standby has every group, but a member only those that are placed on it.
+            let mut hosts = nodes.iter().filter(|node| !active.contains(node) || group.replicas.contains(node));
+            hosts.all(|node| {
                 let mut members = group.members.iter();
                 members.any(|it| it.node_id == *node && Some(it.applied) >= last)
             })

@@ -7,16 +7,19 @@
 use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
+use onsale_map::ROOT_GROUP;
 use rand::RngExt as _;
+use rand::seq::SliceRandom as _;
 
-use super::Operator;
 use super::buyer::Basket;
 use super::fleet::SALE_GROUPS;
+use super::{Operator, SMALL};
 
 impl Operator {
     pub(super) fn drain(&mut self) -> Result<()> {
         let node = self.any_member();
         self.ctl(&format!("nodes drain {node}"))?;
+        self.fleet.drained = Some(node);
         self.fleet.await_groups("the drained node leads nothing", |group| group.leader.is_some_and(|it| it != node))?;
         self.fleet.restart(node)?;
         self.fleet.await_redundancy()?;
@@ -24,10 +27,11 @@ impl Operator {
             let other = self.fleet.members.iter().find(|it| **it != node);
             self.replace_disk_of(*other.context("no other node")?)?;
         }
+        self.fleet.drained = None;
         self.ctl(&format!("nodes promote {node}")).map(drop)
     }
 
-    /// Adds a fourth node, and then removes a random one of the four.
+    /// Adds a node, and then removes a random one.
     pub(super) fn exchange_machine(&mut self) -> Result<()> {
         self.add_node()?;
         if !self.sometimes(0.6, "drains right after a promotion") {
@@ -46,7 +50,53 @@ impl Operator {
     }
 
     pub(super) fn grow(&mut self) -> Result<()> {
-        (self.fleet.members.len()..3).try_for_each(|_| self.add_node())
+        (self.fleet.members.len()..SMALL).try_for_each(|_| self.add_node())
+    }
+
+    /// Adds or removes nodes until the cluster has `size`, which is at least three.
+    pub(super) fn resize(&mut self, size: usize) -> Result<()> {
+        while self.fleet.members.len() != size {
+            let count = self.fleet.members.len();
+            if count < size {
+                self.add_node()?;
+            } else {
+                self.shrink_to(count - 1)?;
+            }
+            self.fleet.await_redundancy()?;
+        }
+        Ok(())
+    }
+
+    /// Raises the replicas of five nodes to five, sells with two nodes down, and lowers the number again.
+    pub(super) fn raise_replicas(&mut self) -> Result<()> {
+        let node = self.any_member();
+        self.fleet.retry_until("seven replicas are refused", |fleet| {
+            let refusal = fleet.ctl(node, "nodes replicas 7").err().context("they were accepted")?;
+            ensure!(refusal.to_string().contains("need 7 active nodes"), "{refusal}");
+            Ok(())
+        })?;
+        self.ctl("nodes replicas 5")?;
+        self.await_replicas(5)?;
+        let mut victims = self.fleet.members.clone();
+        victims.retain(|it| *it != node);
+        victims.shuffle(&mut self.rng);
+        victims.truncate(2);
+        victims.iter().for_each(|victim| self.fleet.kill(*victim));
+        self.run_script(node, "sell")?;
+        victims.iter().try_for_each(|victim| self.fleet.start(*victim))?;
+        self.fleet.await_redundancy()?;
+        self.ctl("nodes replicas 3 --accept-reduced-redundancy")?;
+        self.await_replicas(3)
+    }
+
+    /// Waits until each sale group has `count` voters, and every member votes in the root group.
+    fn await_replicas(&mut self, count: usize) -> Result<()> {
+        let members = self.fleet.members.len();
+        self.fleet.await_groups(&format!("every group has {count} replicas"), |group| {
+            let wanted = if group.group_id == ROOT_GROUP { members } else { count };
+            !group.members_changing && group.voters.len() == wanted
+        })?;
+        Ok(())
     }
 
     fn add_node(&mut self) -> Result<()> {

@@ -108,6 +108,13 @@ impl Staff {
         self.allowed.point = point;
     }
 
+    /// Returns the patterns that `varies` has for these routines. Each of its keys lists routines, separated by spaces.
+    fn varying_fields(&self, routines: &[&str]) -> Vec<String> {
+        let rules = self.features.state.varies.iter();
+        let applicable = rules.filter(|(names, _)| names.split(' ').any(|name| routines.contains(&name)));
+        applicable.flat_map(|(_, patterns)| self.expand(patterns, "*")).collect()
+    }
+
     /// Returns the events that should be on sale.
     pub(crate) fn open_events(&self) -> Vec<String> {
         let phase = |event: &String| self.expected.get(&format!("GET /v1/events/{event}"))?.get("/phase");
@@ -136,24 +143,30 @@ impl Operator {
         self.staff.record(node)
     }
 
-    /// Compares one member's state with the expected one, which it then replaces.
+    /// Compares one member's state with the expected one, which it then replaces. All other members must agree with it.
     pub(super) fn compare_state(&mut self, routine: Routine) -> Result<()> {
-        let node = self.any_member();
-        self.fleet.log(&format!("compare the state at node {node}"));
-        let staff = &mut self.staff;
-        let mut allowed = std::mem::take(&mut staff.allowed);
-        // `varies` maps space-separated routine names to the fields that those routines may change.
-        for (routines, patterns) in &staff.features.state.varies {
-            let applies = |name: &str| name == "always" || name == routine.to_string();
-            if routines.split(' ').any(applies) {
-                allowed.altered.extend(staff.expand(patterns, "*"));
+        let first = self.any_member();
+        let mut allowed = std::mem::take(&mut self.staff.allowed);
+        allowed.altered.extend(self.staff.varying_fields(&["always", &routine.to_string()]));
+        self.compare_at(first, &allowed, "has the state from before")?;
+        let allowed = Allowed { altered: self.staff.varying_fields(&["always"]), ..Allowed::default() };
+        for node in self.fleet.members.clone() {
+            if node != first {
+                self.compare_at(node, &allowed, &format!("answers as node {first} does"))?;
             }
         }
+        self.run_script(first, "use-secrets")
+    }
+
+    /// Waits until a node's state differs from the expected one only as allowed, and makes it the expected one.
+    fn compare_at(&mut self, node: u64, allowed: &Allowed, goal: &str) -> Result<()> {
+        self.fleet.log(&format!("compare the state at node {node}"));
+        let staff = &mut self.staff;
         let mut pending = std::mem::take(&mut staff.expected);
         let count = self.tally.entry("checked fields of the state".into());
         *count.or_default() += pending.values().map(Fields::len).sum::<usize>();
         // A response that matches moves back into `expected`, so each retry reads only those that still differ.
-        self.fleet.retry_until("the state is as it was before", |_| {
+        self.fleet.retry_until(&format!("node {node} {goal}"), |_| {
             let mut violations = Vec::new();
             pending.retain(|request, _| !staff.expected.contains_key(request));
             for (request, before) in &pending {
@@ -166,7 +179,6 @@ impl Operator {
             }
             ensure!(violations.is_empty(), "\n    {}", violations.join("\n    "));
             Ok(())
-        })?;
-        self.run_script(node, "use-secrets")
+        })
     }
 }
