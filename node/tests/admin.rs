@@ -3,6 +3,7 @@
 mod account;
 mod accounting;
 mod after_sale;
+mod any_node;
 mod archived;
 mod audit;
 mod backup;
