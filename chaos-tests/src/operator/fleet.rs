@@ -27,8 +27,6 @@ pub struct Fleet {
     pub directory: PathBuf,
     /// The nodes that should be active and running.
     pub members: Vec<u64>,
-    /// The member that is drained for maintenance, and therefore need not be ready.
-    pub drained: Option<u64>,
     /// The site of nodes that join.
     pub site: &'static str,
     /// Whether empty nodes start with `cluster.founders`, as they may until a node is added or removed.
@@ -70,7 +68,6 @@ impl Fleet {
             network,
             directory: directory.into(),
             members: FOUNDERS.into(),
-            drained: None,
             site: "west",
             uses_founders: true,
             current: current.into(),
@@ -312,8 +309,7 @@ impl Fleet {
     /// Waits until every group has a leader, only members vote, and three or more members tolerate a failure.
     pub(crate) fn await_redundancy(&mut self) -> Result<Vec<GroupView>> {
         let members = self.members.clone();
-        let drained = self.drained;
-        members.iter().filter(|node| drained != Some(**node)).try_for_each(|node| self.await_ready(*node))?;
+        members.iter().try_for_each(|node| self.await_ready(*node))?;
         self.await_groups(&format!("nodes {members:?} carry every group"), |group| {
             let has = |node: &u64, state| {
                 let mut replicas = group.members.iter();

@@ -19,7 +19,6 @@ impl Operator {
     pub(super) fn drain(&mut self) -> Result<()> {
         let node = self.any_member();
         self.ctl(&format!("nodes drain {node}"))?;
-        self.fleet.drained = Some(node);
         self.fleet.await_groups("the drained node leads nothing", |group| group.leader.is_some_and(|it| it != node))?;
         self.fleet.restart(node)?;
         self.fleet.await_redundancy()?;
@@ -27,7 +26,6 @@ impl Operator {
             let other = self.fleet.members.iter().find(|it| **it != node);
             self.replace_disk_of(*other.context("no other node")?)?;
         }
-        self.fleet.drained = None;
         self.ctl(&format!("nodes promote {node}")).map(drop)
     }
 
