@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
 use crate::activity::Activity;
-use crate::budget::Place;
+use crate::budget::{Budget, Place};
 
 /// Applies whatever the protocol. Most servers close an idle connection sooner, and more gracefully.
 pub(crate) const IDLE_MAX: Duration = Duration::from_secs(600);
@@ -27,11 +27,16 @@ pub struct Admitted<T> {
     stalled_since: Option<Instant>,
 }
 
-impl<T> Admitted<T> {
-    pub(crate) fn new(socket: T, place: Place) -> Admitted<T> {
+impl Budget {
+    /// Waits for a place for an accepted socket. Accept no further one meanwhile, so that the others wait in the
+    /// kernel's backlog, where they need no file.
+    pub async fn admit<T>(&self, socket: T) -> Admitted<T> {
+        let place = self.take_place().await;
         Admitted { socket, place, next_check: Box::pin(sleep(CHECK_INTERVAL)), stalled_since: None }
     }
+}
 
+impl<T> Admitted<T> {
     /// Returns the handle with which the server reports this connection's calls.
     pub fn activity(&self) -> Activity {
         Activity::of(&self.place.state)

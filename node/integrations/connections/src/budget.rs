@@ -13,7 +13,6 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
 use crate::activity::State;
-use crate::admitted::Admitted;
 use crate::port::Port;
 
 /// A connection keeps its place for this long after its last use, so that a new one can send its first request.
@@ -72,16 +71,14 @@ impl Budget {
         self.0.free.available_permits() < self.0.capacity.div_ceil(4)
     }
 
-    /// Waits for a place for an accepted socket. Accept no further one meanwhile, so that the others wait in the
-    /// kernel's backlog, where they need no file.
-    pub async fn admit<T>(&self, socket: T) -> Admitted<T> {
+    pub(crate) async fn take_place(&self) -> Place {
         let permit = match Arc::clone(&self.0.free).try_acquire_owned() {
             Ok(permit) => permit,
             Err(_) => self.make_room().await,
         };
         let state = Arc::new(State::new());
         let id = lock(&self.0.table).insert(Arc::clone(&state));
-        Admitted::new(socket, Place { state, id, budget: self.clone(), _permit: permit })
+        Place { state, id, budget: self.clone(), _permit: permit }
     }
 
     async fn make_room(&self) -> OwnedSemaphorePermit {
