@@ -189,7 +189,7 @@ async fn large_response_is_compressed_on_request() {
 
 #[tokio::test]
 async fn repeated_seat_map_keeps_its_encoding_and_needs_a_key() {
-    let node = TestNode::open(2_000, 1).await;
+    let node = TestNode::open(400, 1).await;
     let mut client = Client::open(&node).await;
     let path = "/onsale.channel.v1.CatalogueService/GetSeatMap";
     let request = json!({ "event_id": EVENT }).to_string().into_bytes();
