@@ -2,7 +2,7 @@
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// The capacity of a sale's command queue. Further commands fail as busy.
+    /// The capacity of a sale's command queue. Further commands fail as busy, except for a reserve for checkouts.
     pub queue_commands: usize,
     /// The maximum number of commands in one proposal.
     pub batch_commands: usize,

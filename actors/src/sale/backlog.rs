@@ -1,5 +1,6 @@
-//! Refuses waiting calls that are no longer worth proposing, at the moment when their turn comes.
+//! Decides which calls an overloaded sale refuses: when its queue is full, and when their turn comes.
 //!
+//! - A full queue still takes payments and confirmations, up to a quarter of its size.
 //! - A call that would not be committed by its deadline is refused, because its caller would only learn "unknown".
 //! - *New work*, which is holds and joins, is refused if its caller has gone. Behind a long queue it is also refused
 //!   after half of its time, which leaves the other half to payments and confirmations.
@@ -19,7 +20,7 @@ use crate::calls::Calls;
 use crate::codec::answer::FailureReason;
 use crate::codec::record::{self, Records};
 
-/// Calls that have waited less are proposed unchecked. An idle sale therefore refuses nothing, whatever it has measured.
+/// Calls that have waited less are proposed unchecked, so an idle sale refuses nothing, whatever it has measured.
 const WAIT_MIN: Duration = Duration::from_millis(50);
 const RETRY_MS: u32 = 250;
 
@@ -82,6 +83,9 @@ impl Owner {
                 records.extend_from_slice(bytes);
             }
         }
+        if refused.is_empty() {
+            return Some(calls);
+        }
         self.leave_queue(refused.len());
         let mut caller = Caller::new(calls.answers.clone(), refused.into_iter().collect(), calls.deadline);
         caller.answer_failed(FailureReason::Busy, RETRY_MS);
@@ -92,7 +96,19 @@ impl Owner {
     }
 }
 
+/// Returns whether these calls may fill a queue beyond `queued_max`, up to `queued`. A batch with new work may not, and
+/// is refused whole, because its confirmations may depend on its holds.
+#[cold]
+pub(super) fn fits_reserve(calls: &Calls, queued: usize, queued_max: usize) -> bool {
+    queued - queued_max <= queued_max / 4
+        && Records::new(&calls.records).any(|bytes| category(bytes) == Some(MetricCategory::Checkout))
+        && !Records::new(&calls.records).any(is_new_work)
+}
+
 fn is_new_work(bytes: &[u8]) -> bool {
-    let kind = CommandKind::from_number(record::kind_number(bytes));
-    kind.is_some_and(|kind| matches!(kind.about().load, MetricCategory::Hold | MetricCategory::Join))
+    matches!(category(bytes), Some(MetricCategory::Hold | MetricCategory::Join))
+}
+
+fn category(bytes: &[u8]) -> Option<MetricCategory> {
+    CommandKind::from_number(record::kind_number(bytes)).map(|kind| kind.about().load)
 }

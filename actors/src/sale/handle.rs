@@ -12,6 +12,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use super::active::ActiveSales;
+use super::backlog::fits_reserve;
 use super::message::{Delivery, DeliveryBody, DocumentCall, Message, Note, SalePart};
 use super::owner::Owner;
 use super::responder::{Caller, fail_calls};
@@ -84,11 +85,11 @@ impl SaleHandle {
     }
 
     /// Queues calls, or returns them if the queue is full. If this replica is not the leader or its actor has stopped,
-    /// every call fails with `NO_LEADER` and has no effect.
+    /// every call fails with `NO_LEADER` and has no effect. Payments and confirmations have a reserve beyond the queue.
     pub fn submit(&self, calls: Calls) -> Result<(), Calls> {
         let commands = calls.call_ids.len();
-        let before = self.shared.queued.fetch_add(commands, Ordering::AcqRel);
-        if before + commands > self.shared.queued_max {
+        let queued = self.shared.queued.fetch_add(commands, Ordering::AcqRel) + commands;
+        if queued > self.shared.queued_max && !fits_reserve(&calls, queued, self.shared.queued_max) {
             self.shared.queued.fetch_sub(commands, Ordering::AcqRel);
             return Err(calls);
         }

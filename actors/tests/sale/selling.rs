@@ -373,6 +373,33 @@ async fn full_queue_refuses_calls_and_expired_calls_are_not_proposed() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn full_queue_has_a_bounded_reserve_for_confirmations() {
+    let config = Config { queue_commands: 8, in_flight: 1, ..Config::default() };
+    let node = TestNode::start(config, Faults::default()).await;
+    let sale = node.open_sale(1, 10, &SaleRules::default()).await;
+    let is_refused = |commands: Vec<Command<'static>>| {
+        let (call_ids, mut records) = ((0..commands.len() as u32).collect(), Vec::new());
+        for command in commands {
+            put_record(node.key(), command, &mut records);
+        }
+        let (answers, _stream) = AnswerStream::new();
+        let deadline = Instant::now() + Duration::from_secs(5);
+        let calls = onsale_actors::calls::Calls { records: records.into(), call_ids, deadline, answers, trace: None };
+        sale.submit(calls).is_err()
+    };
+    let _first = block_with_hold(&node, &sale, 1).await;
+    let _queued: Vec<_> = (2..10).map(|hold| node.submit_one(&sale, hold_one(hold))).collect();
+    assert!(is_refused(vec![hold_one(10)]));
+    assert!(is_refused(vec![hold_one(10), confirm(10)]), "the confirmation needs its hold");
+    let confirmations = [1, 2].map(|hold| node.submit_one(&sale, confirm(hold)));
+    assert!(is_refused(vec![confirm(3)]), "the reserve is full");
+    node.set_committing(true);
+    for mut answers in confirmations {
+        assert_done(&answers.next().await.1);
+    }
+}
+
 /// Stops commits, and occupies the only proposal slot with this hold.
 async fn block_with_hold(node: &TestNode, sale: &SaleHandle, hold: u128) -> AnswerStream {
     node.set_committing(false);

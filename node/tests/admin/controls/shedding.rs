@@ -133,8 +133,8 @@ fn full_queue_of_one_event_sheds_nothing() {
     let mut session = shop.session();
     // This lasts for several samples of the load.
     for _ in 0..8 {
-        // One message exceeds the queue's capacity, however fast the node is.
-        let results = shop.send(&mut session, 1_001, |writer, _, head| {
+        // One message exceeds the queue's capacity and its reserve, however fast the node is.
+        let results = shop.send(&mut session, 1_251, |writer, _, head| {
             writer.confirm_hold(head, &head.key, &head.key, b"cash");
         });
         assert!(results.iter().any(|result| matches!(result, CallResult::Busy { .. })), "{results:?}");
