@@ -149,7 +149,7 @@ impl Gateway {
         self.inner.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Returns the number of batches that those calls came in. A unary call is a batch of its own.
+    /// Returns the number of batches that are on their first attempt. A unary call is a batch of its own.
     pub(crate) fn batches_in_flight(&self) -> usize {
         self.inner.batches_in_flight.load(Ordering::Relaxed)
     }

@@ -56,24 +56,27 @@ pub struct InFlightBatch {
     span: Option<Box<AttemptSpan>>,
 }
 
-/// Records that count towards the gateway's batches and bytes in flight until they are dropped.
+/// Records that count towards the gateway's bytes in flight until they are dropped.
 struct Buffer {
     records: Bytes,
+    /// Only a first attempt counts as a batch in flight. A retry waits for a leader, not for CPU time.
+    is_first: bool,
     gateway: Gateway,
 }
 
 impl Buffer {
-    fn new(records: Bytes, gateway: &Gateway) -> Buffer {
+    fn new(records: Bytes, attempt: u32, gateway: &Gateway) -> Buffer {
+        let is_first = attempt == 0;
         gateway.inner.bytes_in_flight.fetch_add(records.len(), Ordering::Relaxed);
-        gateway.inner.batches_in_flight.fetch_add(1, Ordering::Relaxed);
-        Buffer { records, gateway: gateway.clone() }
+        gateway.inner.batches_in_flight.fetch_add(usize::from(is_first), Ordering::Relaxed);
+        Buffer { records, is_first, gateway: gateway.clone() }
     }
 }
 
 impl Drop for Buffer {
     fn drop(&mut self) {
         self.gateway.inner.bytes_in_flight.fetch_sub(self.records.len(), Ordering::Relaxed);
-        self.gateway.inner.batches_in_flight.fetch_sub(1, Ordering::Relaxed);
+        self.gateway.inner.batches_in_flight.fetch_sub(usize::from(self.is_first), Ordering::Relaxed);
     }
 }
 
@@ -105,7 +108,7 @@ impl InFlightBatch {
             commands: Commands::new(&records, call_ids.len()),
             channel,
             link_full: AtomicBool::new(false),
-            records: Buffer::new(records, &gateway),
+            records: Buffer::new(records, 0, &gateway),
             gateway,
             sale,
             call_ids,
@@ -236,7 +239,7 @@ impl InFlightBatch {
             commands: Commands::new(&records, call_ids.len()),
             channel: self.channel,
             link_full: AtomicBool::new(false),
-            records: Buffer::new(records.freeze(), &self.gateway),
+            records: Buffer::new(records.freeze(), self.attempt + 1, &self.gateway),
             call_ids: call_ids.into_iter().collect(),
             deadline: self.deadline,
             started: self.started,

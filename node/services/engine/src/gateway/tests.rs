@@ -258,6 +258,15 @@ async fn definite_failure_of_a_first_attempt_is_not_retried() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn calls_that_wait_for_a_leader_do_not_count_as_load() {
+    let gateway = gateway(&Script::new([Step::NoLeader]));
+    let mut answers = enqueue(&gateway, &[1], WAIT);
+    assert_eq!((gateway.calls_in_flight(), gateway.batches_in_flight()), (1, 0));
+    assert!(answers.recv().await.is_some());
+    assert_eq!((gateway.calls_in_flight(), gateway.batches_in_flight()), (0, 0));
+}
+
+#[tokio::test(start_paused = true)]
 async fn sale_learns_that_a_caller_has_gone() {
     let script = Script::new([Step::Silence]);
     let (calls, reply) = Calls::one(records(&[1]), Instant::now() + WAIT);
