@@ -33,6 +33,8 @@ const JSON: &str = "application/json";
 const PROTO: &str = "application/proto";
 const TIMEOUT: &str = "connect-timeout-ms";
 const VERSION: &str = "connect-protocol-version";
+/// How long the answer to a shed call is held back over HTTP/1. It is less than any delay that the answer suggests.
+const SHED_PAUSE: Duration = Duration::from_millis(200);
 
 #[derive(Clone)]
 pub struct Connect {
@@ -58,6 +60,7 @@ impl Connect {
     async fn call(mut self, request: Request<Incoming>) -> Result<Response<Body>, Response<Body>> {
         let (mut head, incoming) = request.into_parts();
         let upload = Upload::new(incoming, head.version);
+        let is_http1 = head.version < hyper::Version::HTTP_2;
         let descriptors = json::descriptors().await;
         let rpc = find_rpc(descriptors, &head)?;
         let format = format(&head)?;
@@ -72,6 +75,11 @@ impl Connect {
             let details = unknown.details().to_vec().into();
             return Err(error::respond(Status::with_details(Code::DeadlineExceeded, unknown.message(), details)));
         };
+        if is_http1 && response.headers().contains_key(status::PUSHBACK) {
+            // Callers that retry at once would spend the node's time on refusals. Over HTTP/2, a waiting answer would
+            // occupy a stream that a confirmation may need.
+            tokio::time::sleep(SHED_PAUSE.min(timeout / 4)).await;
+        }
         let (head, body) = response.into_parts();
         let mut response =
             translate_response(&head.headers, body, output, &self.seat_maps).await.unwrap_or_else(error::respond);

@@ -163,7 +163,10 @@ pub(crate) fn provider_suspended(provider: &str) -> Status {
     busy(message, &metadata, PROVIDER_SUSPENDED_RETRY_MS)
 }
 
-/// Returns BUSY, and also puts the delay in the header that gRPC clients' retry policies obey.
+/// The header whose delay gRPC clients' retry policies obey.
+pub(crate) const PUSHBACK: &str = "grpc-retry-pushback-ms";
+
+/// Returns BUSY, and also puts the delay in [`PUSHBACK`].
 fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Status {
     let metadata = metadata.iter().map(|(name, value)| (name.to_string(), value.to_string()));
     let metadata: HashMap<String, String> = metadata.collect();
@@ -171,7 +174,7 @@ fn busy(message: String, metadata: &[(&str, &str)], retry_after_ms: u32) -> Stat
     let mut details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
     details.set_retry_info(Some(Duration::from_millis(retry_after_ms.into())));
     let mut status = Status::with_error_details(Code::ResourceExhausted, message, details);
-    status.metadata_mut().insert("grpc-retry-pushback-ms", retry_after_ms.into());
+    status.metadata_mut().insert(PUSHBACK, retry_after_ms.into());
     status
 }
 
