@@ -204,3 +204,15 @@ fn benchmark_batches_the_calls_of_the_client_library() {
     assert!(report["commands_per_entry"].as_f64() > Some(2.0), "{report}");
     assert_eq!(report["refused"], 0);
 }
+
+#[test]
+fn benchmark_overloads_the_shop_and_the_json_port() {
+    let line = "bench --workload shop --concurrency 1 --overload 2 --nodes 1 --groups 1 --seconds 1 --json -";
+    let output = onsale(&line.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{output:?}");
+    let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    for runs in [["shop_1", "shop_2"], ["json_1", "json_2"]] {
+        assert!(runs.iter().all(|run| report[*run]["calls"].is_u64()), "{report}");
+        assert!(runs.iter().any(|run| report[*run]["holds_per_s"].as_f64() > Some(0.0)), "{report}");
+    }
+}

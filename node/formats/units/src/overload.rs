@@ -1,7 +1,7 @@
 //! An adaptive limit on the requests in flight, which follows how long tasks wait in the runtime's run queue.
 //!
 //! A process that is short of CPU time keeps its requests waiting in sockets and in the run queue, where no request can
-//! measure it. So its owner runs a *probe*: a task that sleeps for [`PROBE_EVERY`], and reports how late it ran. Waiting
+//! measure it. Its owner runs a *probe*: a task that sleeps for [`PROBE_EVERY`], and reports how late it ran. Waiting
 //! for a disk, a leader or another server does not delay the probe, and so never lowers the limit.
 //!
 //! As in CoDel, only a *standing* delay counts: one that consecutive probes have seen. The limit then falls in

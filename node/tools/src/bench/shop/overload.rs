@@ -19,8 +19,9 @@ use crate::load::venue;
 use crate::local::{LocalCluster, api};
 
 const PRICES: &str = "currency = 'EUR'\ntype = [{ id = 'adult' }]\nprices.Any = { adult = 16 }";
-/// A run ends early at this many holds, before its event of 100,000 seats sells out.
-const HOLDS_MAX: u64 = 80_000;
+/// An event has a section for each caller of the higher load, up to this many.
+const SECTIONS_MAX: u32 = 100;
+const SECTION_SEATS: u32 = 1_000;
 
 #[derive(Clone, Copy)]
 enum Port<'a> {
@@ -30,9 +31,12 @@ enum Port<'a> {
 
 #[derive(Default)]
 struct Counts {
+    /// A run ends early at this many holds, before its event sells out.
+    held_max: u64,
     sent: Cell<u64>,
     held: Cell<u64>,
     busy: Cell<u64>,
+    /// For the shop this is an upper bound, because its page does not tell a node's BUSY from an unknown outcome.
     unknown: Cell<u64>,
 }
 
@@ -45,12 +49,15 @@ pub async fn run(args: &Args, overloaded: &Args) -> anyhow::Result<Output> {
     let key = api::run_blocking(move || Ok(operator.create_partner("bench shop")?.key)).await?;
     let (shop, _) = Server::shop(&executable, &local, &key).await?;
     let (mut text, mut stats) = (String::new(), json!({ "workload": "shop" }));
+    let sections = overloaded.concurrency().min(SECTIONS_MAX);
+    let held_max = u64::from(sections * SECTION_SEATS) * 4 / 5;
     for (name, port) in [("shop", Port::Shop), ("json", Port::Json { key: &key })] {
         let mut rates = Vec::new();
         for load in [args, overloaded] {
             let operator = local.api();
             let event = api::run_blocking(move || {
-                let event = operator.open_event(&test_event("Overload", &venue::plan("Hall", 100, 1_000)))?;
+                let plan = venue::plan("Hall", sections, SECTION_SEATS);
+                let event = operator.open_event(&test_event("Overload", &plan))?;
                 operator.set_prices(event.event_id, PRICES)?;
                 Ok(event)
             })
@@ -59,7 +66,7 @@ pub async fn run(args: &Args, overloaded: &Args) -> anyhow::Result<Output> {
                 Port::Shop => shop.address.clone(),
                 Port::Json { .. } => leader_first(&local, &event)?.swap_remove(0),
             };
-            let (counts, start) = (Counts::default(), Instant::now());
+            let (counts, start) = (Counts { held_max, ..Counts::default() }, Instant::now());
             let callers = (0..load.concurrency())
                 .map(|_| keep_holding(port, &address, event.event_id, start + load.seconds(), &counts));
             try_join_all(callers).await?;
@@ -79,7 +86,7 @@ pub async fn run(args: &Args, overloaded: &Args) -> anyhow::Result<Output> {
 
 async fn keep_holding(port: Port<'_>, address: &str, event: u64, end: Instant, counts: &Counts) -> anyhow::Result<()> {
     let mut connection = Connection::open(address).await?;
-    while Instant::now() < end && counts.held.get() < HOLDS_MAX {
+    while Instant::now() < end && counts.held.get() < counts.held_max {
         counts.sent.update(|count| count + 1);
         let response = connection.exchange(&request(port, event, counts.sent.get())).await?;
         let body = String::from_utf8_lossy(response.body);
@@ -93,7 +100,9 @@ async fn keep_holding(port: Port<'_>, address: &str, event: u64, end: Instant, c
                 (counter, Duration::from_secs(response.header("retry-after").parse()?))
             }
             (Port::Json { .. }, "429") if body.contains("BUSY") => (&counts.busy, Duration::from_millis(250)),
-            (Port::Json { .. }, status) if status.starts_with('5') => (&counts.unknown, Duration::ZERO),
+            (Port::Json { .. }, _) if body.contains("UNKNOWN_OUTCOME") => (&counts.unknown, Duration::ZERO),
+            // The other failures, such as DEADLINE_PASSED, are definite.
+            (Port::Json { .. }, "503" | "504") => (&counts.busy, Duration::from_millis(250)),
             (_, status) => bail!("a hold failed with the status {status}: {body}"),
         };
         counter.update(|count| count + 1);
