@@ -10,6 +10,7 @@
 mod change_tags;
 mod confirm_consent;
 pub mod consents;
+mod contact_table;
 mod contacts;
 mod correct_contact;
 mod disown_order;
@@ -17,6 +18,7 @@ mod erase_consents;
 mod erase_customers;
 pub mod mailings;
 mod merge_customers;
+mod packed;
 pub mod privacy;
 mod queries;
 mod recipients;
@@ -32,6 +34,7 @@ mod withdraw_consents;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use contact_table::ContactTable;
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
 pub use correct_contact::Correction;
 use onsale_core::collections::ChunkedSet;
@@ -40,6 +43,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::stored::Stored;
 use onsale_core::violation::InvariantReporter;
+use packed::Packed;
 pub use queries::{Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup};
 pub use recipients::{FindContacts, KeyRange};
 pub use terms::{BuyerTerms, DatedTier, TicketTerms};
@@ -47,6 +51,9 @@ pub use ticket_actions::TicketActions;
 
 pub type Key = u128;
 pub type CustomerId = u64;
+
+/// A customer, and whether the key came from a merged duplicate.
+type PackedOwner = (Packed<CustomerId>, bool);
 
 /// A block covers 64 consecutive envelope numbers.
 pub const BLOCK_BITS: u32 = 6;
@@ -61,14 +68,12 @@ pub struct Customers {
     last_id: CustomerId,
     mirrors: BTreeMap<SaleId, Mirror>,
     checksums: ChunkedSet<((SaleId, u32), u64)>,
-    contacts: ChunkedSet<((SaleId, u32), Key)>,
-    /// Each key with its customer, and whether it came from a merged duplicate.
-    keys: ChunkedSet<(Key, (CustomerId, bool))>,
+    contacts: ContactTable,
+    keys: ChunkedSet<(Packed<Key>, PackedOwner)>,
     consents: ChunkedSet<(Key, consents::Consent)>,
     tags: tags::Tags,
-    /// This and the following fields are derived.
-    contacts_by_key: ChunkedSet<(Key, (SaleId, u32))>,
-    keys_by_id: ChunkedSet<((CustomerId, bool), Key)>,
+    /// This and the following field are derived.
+    keys_by_id: ChunkedSet<(PackedOwner, Packed<Key>)>,
     count: u32,
 }
 
@@ -135,8 +140,7 @@ impl Customers {
 
         // Additions come first, so that a contact that has only moved keeps its customer.
         for &(number, key) in blocks.iter().rev().flat_map(|block| &block.contacts) {
-            self.contacts.insert(((event, number), key));
-            self.contacts_by_key.insert((key, (event, number)));
+            self.contacts.insert((event, number), key);
             if self.owner(key).is_none() {
                 self.add_customer(key, now_ms);
             }
@@ -146,8 +150,7 @@ impl Customers {
         for block in blocks {
             let listed = self.contacts_in(event, numbers_in(block.index));
             for (number, key) in Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err())) {
-                self.contacts.remove(&((event, number), key));
-                self.contacts_by_key.remove(&(key, (event, number)));
+                self.contacts.remove((event, number), key);
                 let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
                 envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
@@ -199,14 +202,14 @@ impl Customers {
     fn link(&mut self, key: Key, id: CustomerId, is_merged: bool) {
         self.unlink(key);
         self.count = self.count.saturating_add(u32::from(!self.has(id)));
-        self.keys.insert((key, (id, is_merged)));
-        self.keys_by_id.insert(((id, is_merged), key));
+        self.keys.insert((Packed(key), (Packed(id), is_merged)));
+        self.keys_by_id.insert(((Packed(id), is_merged), Packed(key)));
     }
 
     fn unlink(&mut self, key: Key) -> Option<CustomerId> {
         let (id, is_merged) = self.owner(key)?;
-        self.keys.remove(&(key, (id, is_merged)));
-        self.keys_by_id.remove(&((id, is_merged), key));
+        self.keys.remove(&(Packed(key), (Packed(id), is_merged)));
+        self.keys_by_id.remove(&((Packed(id), is_merged), Packed(key)));
         self.count = self.count.saturating_sub(u32::from(!self.has(id)));
         Some(id)
     }
@@ -220,27 +223,30 @@ impl Customers {
     }
 
     fn owner(&self, key: Key) -> Option<(CustomerId, bool)> {
-        self.keys.range((key, (0, false))..=(key, (u64::MAX, true))).next().map(|(_, owner)| owner)
+        let all = (Packed(key), (Packed(0), false))..=(Packed(key), (Packed(CustomerId::MAX), true));
+        self.keys.range(all).next().map(|(_, (Packed(id), is_merged))| (id, is_merged))
     }
 
     /// Returns the customer's own key first, and then those of merged duplicates.
     fn keys_of(&self, id: CustomerId) -> impl Iterator<Item = (Key, bool)> {
-        self.keys_by_id.range(((id, false), 0)..=((id, true), Key::MAX)).map(|((_, is_merged), key)| (key, is_merged))
+        self.keys_of_ids(id..=id).map(|(_, key, is_merged)| (key, is_merged))
+    }
+
+    fn keys_of_ids(&self, ids: RangeInclusive<CustomerId>) -> impl DoubleEndedIterator<Item = (CustomerId, Key, bool)> {
+        let all = ((Packed(*ids.start()), false), Packed(0))..=((Packed(*ids.end()), true), Packed(Key::MAX));
+        self.keys_by_id.range(all).map(|((Packed(id), is_merged), Packed(key))| (id, key, is_merged))
     }
 
     /// Returns the contacts of the newest event first.
     fn contacts_of(&self, key: Key) -> impl Iterator<Item = (SaleId, u32)> {
-        let all = (key, (SaleId(0), 0))..=(key, (SaleId(u64::MAX), u32::MAX));
-        self.contacts_by_key.range(all).rev().map(|(_, contact)| contact)
+        self.contacts.with_keys(key..=key).rev().map(|(_, contact)| contact)
     }
 
     fn contacts_in(&self, event: SaleId, numbers: RangeInclusive<u32>) -> impl Iterator<Item = (u32, Key)> {
-        let all = ((event, *numbers.start()), 0)..=((event, *numbers.end()), Key::MAX);
-        self.contacts.range(all).map(|((_, number), key)| (number, key))
+        self.contacts.in_event(event, numbers)
     }
 
     fn with_indexes(mut self) -> Customers {
-        self.contacts_by_key = self.contacts.iter().map(|(contact, key)| (key, contact)).collect();
         self.keys_by_id = self.keys.iter().map(|(key, owner)| (owner, key)).collect();
         let mut last = None;
         let firsts = self.keys_by_id.iter().filter(|((id, _), _)| last.replace(*id) != Some(*id));
@@ -249,17 +255,18 @@ impl Customers {
     }
 
     pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
-        let mut used = Vec::from_iter(self.contacts_by_key.iter().map(|(key, _)| key));
+        let mut used = Vec::from_iter(self.contacts.with_keys(0..=Key::MAX).map(|(key, _)| key));
         used.extend(self.active_from(0).map(|(key, _)| key));
         used.sort_unstable();
         used.dedup();
         claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
         claim(
             "a key has one customer exactly while it has a contact or an active consent",
-            self.keys.iter().map(|(key, _)| key).eq(used),
+            self.keys.iter().map(|(Packed(key), _)| key).eq(used),
             String::new(),
         );
-        claim("the indexes of customers match their tables", self.clone().with_indexes() == *self, String::new());
+        let has_sound_indexes = self.contacts.has_sound_index() && self.clone().with_indexes() == *self;
+        claim("the indexes of customers match their tables", has_sound_indexes, String::new());
     }
 }
 

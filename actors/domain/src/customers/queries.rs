@@ -73,8 +73,7 @@ impl Query for FindCustomers {
             Lookup::Id { id } => customers.has(*id).then_some(*id).into_iter().collect(),
             Lookup::Keys { keys } => keys.iter().filter_map(|key| customers.id_of_key(*key)).collect(),
             Lookup::Newest { from, count } => {
-                let keys = customers.keys_by_id.range(((0, false), 0)..=((*from, true), Key::MAX));
-                let (ids, mut last) = (keys.rev().map(|((id, _), _)| id), None);
+                let (ids, mut last) = (customers.keys_of_ids(0..=*from).rev().map(|(id, ..)| id), None);
                 ids.filter(|id| last.replace(*id) != Some(*id)).take(*count as usize).collect()
             }
         };

@@ -41,9 +41,8 @@ impl Query for FindContacts {
                 }
             }
             KeyRange::Page { from } => {
-                let rest = (*from, (SaleId(0), 0))..=(Key::MAX, (SaleId(u64::MAX), u32::MAX));
                 let mut last = None;
-                for (examined, (key, contact)) in all.contacts_by_key.range(rest).enumerate() {
+                for (examined, (key, contact)) in all.contacts.with_keys(*from..=Key::MAX).enumerate() {
                     if last.replace(key) != Some(key) && (examined >= EXAMINED_MAX || found.len() >= FOUND_MAX) {
                         next = Some(key);
                         break;
