@@ -190,7 +190,10 @@ impl PlatformAdmin {
             return Err(Problem::bad_request(format!("replicas: must be 1, 3, 5 or 7, but is {replicas}")).into());
         }
         let cluster = &self.node.parts.cluster;
-        let current = cluster.replica_count();
+        let map = cluster.map();
+        // Until a number is set, groups may have more replicas than this node's setting says, and would lose them.
+        let placed = map.groups.values().map(|placement| placement.replicas.len()).max().unwrap_or_default();
+        let current = map.replicas_or(placed.max(cluster.replica_count()));
         if (replicas as usize) < current && !accept_reduced_redundancy {
             let reason = format!(
                 "the cluster would tolerate fewer failures than with {current} replicas. To lower the number anyway, \
