@@ -11,9 +11,13 @@ use crate::admin::matrix::fixture::TestNode;
 
 /// The fields that may differ, by reason. `END NAME` is a field of that name, with all that it contains, in the answer
 /// to a path that ends with `END`. A name alone applies to every path.
-const VOLATILE: [(&str, &[&str]); 5] = [
+const VOLATILE: [(&str, &[&str]); 6] = [
     ("They say when the answer was made.", &["made_at", "made_at_ms"]),
-    ("They count from or to the present.", &["age_ms", "age_s", "left_ms", "closes_in_s", "sell_out_in_s"]),
+    (
+        "They count from or to the present.",
+        &["age_ms", "age_s", "left_ms", "closes_in_s", "sell_out_in_s", "/forecast note"],
+    ),
+    ("Without `shop.public_url`, each node links to its own shop's port.", &["/checklist shop_url"]),
     ("They say which node or replica has answered.", &["applied_index", "digest", "/feature-flags node_id"]),
     (
         "They are estimated from recent rates, which decay with time.",
