@@ -70,6 +70,7 @@ struct Simulation {
     report: Report,
     /// The revenue before a time, as it was last reported.
     past_revenue: Option<(u64, revenue::Sums)>,
+    daily_summary: onsale_reports::daily::DailySummary,
     /// The first mismatch between the sale and the models.
     failure: Option<String>,
 }
@@ -137,6 +138,7 @@ impl Simulation {
             provider: provider::Provider::default(),
             report: Report::new(),
             past_revenue: None,
+            daily_summary: onsale_reports::daily::DailySummary::new(Default::default()),
             failure: None,
         };
         let flat = Arc::new(PriceList { list: List::plain(&FLAT_PRICES), source: String::new() });

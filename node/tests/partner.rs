@@ -12,6 +12,7 @@ mod multiplex;
 mod overload;
 mod payments;
 mod prices;
+mod queries;
 mod selling;
 mod session;
 mod tickets;

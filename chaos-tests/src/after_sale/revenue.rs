@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use onsale_api::accounting::Revenue;
+use onsale_api::time_zone::Zone;
 use onsale_core::features::Feature;
 use onsale_domain::money::RevenueItem;
 use onsale_domain::money::RevenueItem::*;
 use onsale_domain::money::ledger::Account;
 use onsale_domain::money::partner_money::{AddItem, PartnerItem};
+use onsale_reports::summary::Summary as _;
 
 use super::Simulation;
 
@@ -34,6 +37,25 @@ impl Simulation {
         self.expect_eq("the balances that no statement explains", unexplained, 0_i64);
     }
 
+    /// Checks that the daily summary, which is kept from one command to the next, has missed no change.
+    fn check_daily_summary(&mut self, sums: &Sums) {
+        self.daily_summary.begin(&self.sale);
+        while !self.daily_summary.step(&self.sale, 1) {}
+        let days = self.daily_summary.revenue(&[(0..u64::MAX, Zone::default())]).unwrap_or_default().days;
+        let kept = |amount: fn(&Revenue) -> i64| days.iter().map(|day| amount(&day.revenue)).sum::<i64>();
+        let items = [
+            (Tickets, kept(|it| it.tickets)),
+            (Sales, kept(|it| it.sales)),
+            (Refunds, kept(|it| it.refunds)),
+            (Commission, kept(|it| it.commission)),
+            (Discounts, kept(|it| it.discounts)),
+        ];
+        for (item, kept) in items {
+            let expected: i64 = sums.iter().filter(|((_, it), _)| *it == item).map(|(_, sum)| sum).sum();
+            self.expect_eq("a sum of the daily summary", kept, expected);
+        }
+    }
+
     pub(super) fn check_revenue(&mut self) {
         self.check_statements();
         let mut sums = Sums::new();
@@ -41,6 +63,10 @@ impl Simulation {
             *sums.entry((line.at_ms, line.item)).or_default() += line.amount;
         });
         sums.retain(|_, sum| *sum != 0);
+        // A node serves only the levels that record each change of an order.
+        if self.sale.has(Feature::PartnerFeed) {
+            self.check_daily_summary(&sums);
+        }
         // Sales net of refunds must equal the shares that are distributed to taxes, fees and recipients.
         let (mut tickets, mut unexplained) = (0, 0);
         for ((_, item), sum) in &sums {

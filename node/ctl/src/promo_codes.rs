@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Subcommand;
 use onsale_api::promo_codes::{FILE_BYTES_MAX, read_file};
 use onsale_api::reports::Format;
-use onsale_api::requests::{FormatQuery, GenerateCodes, ImportCodes, RemoveCodes};
+use onsale_api::requests::{CodeQuery, GenerateCodes, ImportCodes, RemoveCodes};
 use onsale_api::responses::CodesAdded;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffers};
 use onsale_core::ids::SaleId;
@@ -147,8 +147,8 @@ fn describe_use_limit(added: &CodesAdded) -> String {
 }
 
 fn list(client: &Client, event: SaleId) -> Result<Output> {
-    let lines =
-        client.bytes(&api::ListCodes { event_id: event, query: FormatQuery { format: Some(Format::Ndjson) } })?;
+    let query = CodeQuery { format: Some(Format::Ndjson), ..CodeQuery::default() };
+    let lines = client.bytes(&api::ListCodes { event_id: event, query })?;
     let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines).into_iter().collect::<Result<_, _>>()?;
     let columns = "code rule ticket_type source uses left orders order_numbers discount currency";
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
@@ -161,7 +161,7 @@ fn export(client: &Client, event: SaleId, file: &Path) -> Result<Output> {
         ["csv", "xlsx", "ndjson"].contains(&&*format),
         "cannot tell the format of {name}. End its name in .csv, .xlsx or .ndjson"
     );
-    let query = FormatQuery { format: Some(serde_json::from_value(format.into())?) };
+    let query = CodeQuery { format: Some(serde_json::from_value(format.into())?), ..CodeQuery::default() };
     let bytes = client.bytes(&api::ListCodes { event_id: event, query })?;
     let out = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(file);
     out.and_then(|mut out| out.write_all(&bytes)).with_context(|| format!("cannot write {name}"))?;

@@ -54,19 +54,11 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
 
 /// Also returns the events that cannot be read.
 fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
-    let UnsafeSettings { mut settings, events_elsewhere } = client.send(&api::ListUnsafeSettings {})?;
-    let mut unread = Vec::new();
-    for event_id in events_elsewhere {
-        // A frozen or unreachable event must not hide the others.
-        match client.send(&api::ListUnsafeEventSettings { event_id: SaleId(event_id) }) {
-            Ok(found) => settings.extend(found.settings),
-            Err(error) => {
-                eprintln!("warning: cannot check event {event_id}: {error:#}");
-                unread.push(event_id);
-            }
-        }
+    let UnsafeSettings { settings, events_elsewhere } = client.send(&api::ListUnsafeSettings {})?;
+    for event_id in &events_elsewhere {
+        eprintln!("warning: cannot check event {event_id}: it is frozen, or its group is unavailable");
     }
-    Ok((settings, unread))
+    Ok((settings, events_elsewhere))
 }
 
 fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<u64>) -> anyhow::Result<Output> {

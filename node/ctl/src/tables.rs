@@ -480,7 +480,7 @@ fn paged(table: Table, next_page: Option<&str>, events_missing: usize, events_el
         text += &format!("\nincomplete: the index is behind for {events_missing} or more events. Try again later");
     }
     if events_elsewhere > 0 {
-        text += &format!("\nincomplete: {events_elsewhere} events are on other nodes. Query those nodes with --url");
+        text += &format!("\nincomplete: {events_elsewhere} events are unavailable at the moment. Try again shortly");
     }
     if let Some(page) = next_page {
         text += &format!("\nmore: --page {page}");

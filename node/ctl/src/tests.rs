@@ -331,5 +331,5 @@ fn incomplete_results_are_marked() {
     page.events_missing = 0;
     page.events_elsewhere = 3;
     let text = table(&page);
-    assert!(text.contains("\nincomplete: 3 events are on other nodes"));
+    assert!(text.contains("\nincomplete: 3 events are unavailable at the moment"));
 }

@@ -135,6 +135,7 @@ impl Engine {
         sales.set_payment_providers(provider_client);
         // The router finds each event's leader, and holds the master key that encrypts personal data.
         let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).with_master_key(master));
+        onsale_engine::register_queries(&router);
         grpc_config.providers.follow(&router);
         let node_id = cluster_config.node_id;
         let wall = Arc::clone(&components.wall);

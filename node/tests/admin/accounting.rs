@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::admin::client::until;
+use crate::admin::client::{self, create_event, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, now_ms, rfc3339};
 
 const DAY_MS: u64 = 86_400_000;
@@ -96,6 +96,64 @@ fn report_keeps_currencies_and_test_money_apart() {
     {
         let text = get(&format!("{file}?format=csv")).text();
         assert!(text.contains(&format!("\"Aida\",{}", &rfc3339(soon)[..16])), "{text}");
+    }
+}
+
+#[test]
+fn kept_summaries_follow_sales_and_refunds() {
+    let node = TestNode::start();
+    let (_, path, order) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
+    let sums = || report(&node, "by=event", "tickets sales refunds");
+    let takings = || node.get("/v1/takings")["events"].as_array().unwrap().len();
+    assert_eq!([sums(), sums()], [["2 225.90 0.00"]; 2]);
+    assert_eq!(takings(), 1);
+
+    let cart = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"quantity": 2}]}"#);
+    let second = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+    node.post(&format!("{path}/counter/orders"), &second.to_string());
+    assert_eq!(sums(), ["4 451.80 0.00"]);
+    node.post(&format!("{order}/refund"), r#"{"places": [1], "reason": "ill"}"#);
+    node.post(&format!("{order}/refund-paid"), r#"{"amount": "107"}"#);
+    assert_eq!(sums(), ["3 451.80 -107.00"]);
+}
+
+/// Each event of the shared cluster has one replica, so two of the three nodes must ask another.
+#[test]
+fn every_node_reports_the_same_money() {
+    let send = |call: client::ApiCall, node: usize| {
+        let response = call.send(node);
+        assert!(response.status < 300, "{}", response.text());
+        response.json()
+    };
+    let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Front = 30, Middle = 30, Back = 30 }";
+    let events = ["MoneyOne", "MoneyTwo"].map(create_event);
+    for (node, event) in events.into_iter().enumerate() {
+        let path = |tail: &str| format!("/v1/events/{event}{tail}");
+        send(client::patch(&path(""), r#"{"starts_at": "2099-01-01"}"#), node);
+        send(client::put(&path("/prices"), prices), node);
+        send(client::post(&path("/open"), ""), node);
+        let cart = send(client::post(&path("/counter/holds"), r#"{"lines": [{"quantity": 2}]}"#), node);
+        let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+        send(client::post(&path("/counter/orders"), &order.to_string()), node);
+    }
+    let [first, second] = events;
+    for node in 0..3 {
+        let read = |path: &str| send(client::get(path), node);
+        until("the node knows both events and their starts", || {
+            let pace = client::get(&format!("/v1/events/{first}/reports/pace?compare={second}")).send(node);
+            let rows = (pace.status == 200).then(|| pace.json()["rows"].take())?;
+            (rows[0][3] == 2 && rows[1][0] == "MoneyTwo" && rows[1][3] == 2).then_some(())
+        });
+        until("the accounting report has both events", || {
+            let path = format!("/v1/reports/accounting?test_mode=true&by=month&events={first},{second}");
+            let accounting = client::get(&path).send(node);
+            (accounting.status == 200 && accounting.json()["totals"][3] == "120.00").then_some(())
+        });
+        let takings = read("/v1/takings");
+        for event in events {
+            let found = takings["events"].as_array().unwrap().iter().find(|it| it["event"]["event_id"] == event);
+            assert_eq!(found.expect("the event's takings")["totals"][0]["taken"], 6_000);
+        }
     }
 }
 

@@ -65,12 +65,11 @@ fn partner_finds_published_hot_and_upcoming_events() {
 }
 
 #[test]
-fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
+fn any_node_finds_and_exports_remote_events() {
     let event = create_event("Wanderlust");
     let path = |tail: &str| format!("/v1/events/{event}{tail}");
     assert_eq!(put(&path("/prices"), PRICES).send(0).status, 200);
     assert_eq!(post(&path("/open"), "").send(0).status, 200);
-    let mut incomplete = 0;
     // One ticket is sold through each node in turn, so the event has `node + 1` orders.
     for node in 0..3 {
         let cart = post(&path("/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#).send(node).json();
@@ -91,16 +90,9 @@ fn any_node_finds_and_exports_remote_events_and_flags_incomplete_lists() {
         let row: serde_json::Value = serde_json::from_str(&accounting.send(node).text()).unwrap();
         assert_eq!(row["tickets"], node + 1, "{row}");
 
-        // Without an event filter, a node lists only the events that it hosts. JSON flags the gap, and CSV is refused.
-        let list = get("/v1/reports/orders").send(node).json();
-        if !list.to_string().contains("Wanderlust") {
-            incomplete += 1;
-            assert_ne!(list["about"]["events_elsewhere"], 0);
-            let csv = get("/v1/reports/orders?format=csv").send(node);
-            assert_eq!(csv.problem_reason(), "CONFLICT");
-        }
+        let list = get("/v1/reports/orders?q=cash&page_size=1000").send(node).json();
+        assert_eq!(list["rows"].to_string().matches("Wanderlust").count(), node + 1);
     }
-    assert_eq!(incomplete, 2);
 }
 
 /// Opens an event and sells a ticket to this address. Returns the request that sets the address.
@@ -132,7 +124,8 @@ fn until_reads_are_narrow(node: &TestNode, own: &[u64]) {
         assert_eq!(found.total, 1);
         let person =
             Some(pb::Person { known_by: Some(pb::person::KnownBy::Mail("Ada@Example.org".into())), is_verified: true });
-        let found: pb::ListOrdersResponse = node.shop_rpc("list_orders", pb::ListOrdersRequest { person }).unwrap();
+        let request = pb::ListOrdersRequest { person, allows_partial: false };
+        let found: pb::ListOrdersResponse = node.shop_rpc("list_orders", request).unwrap();
         assert_eq!(Vec::from_iter(found.orders.iter().map(|it| it.event_id)), own);
         // The list loads her archived events, and a loaded event counts as current.
         (1..=own.len()).find_map(|count| has_searched("onsale::catalogue", count))?;

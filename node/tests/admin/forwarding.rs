@@ -61,19 +61,15 @@ fn forwarded_response_without_a_body_ends_with_its_headers() {
 }
 
 #[test]
-fn index_miss_names_the_nodes_to_try() {
+fn any_node_knows_that_an_id_is_in_no_event() {
     let event = create_event("Fidelio");
-    let (leader, other) = leader_and_other(&CLUSTER, event);
-    let leader = CLUSTER.nodes()[leader].id.to_string();
-    for kind in ["orders", "holds"] {
+    let (_, other) = leader_and_other(&CLUSTER, event);
+    for (kind, unknown) in [("orders", "UNKNOWN_ORDER"), ("holds", "UNKNOWN_HOLD")] {
         let path = format!("/v1/{kind}/00000000-0000-0000-0000-0000000000ff");
-        let nodes = until("the index is built", || {
-            let absent = get(&path).send(other);
-            assert_eq!(absent.problem_reason(), "NOT_READY");
-            let nodes = &absent.json()["in_the_way"]["nodes"];
-            nodes.as_str().map(str::to_owned)
+        let reason = until("the indexes are built", || {
+            Some(get(&path).send(other).problem_reason()).filter(|reason| reason != "NOT_READY")
         });
-        assert!(nodes.contains(&leader), "{nodes} but not {leader}");
+        assert_eq!(reason, unknown);
     }
 }
 

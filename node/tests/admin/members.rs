@@ -136,3 +136,35 @@ fn imported_members_follow_their_customers() {
     import(file);
     assert_eq!(node.get(&format!("{path}?q=example"))["members"], json!([]));
 }
+
+#[test]
+fn member_search_prefers_whole_words_and_numbers_to_parts() {
+    let node = &TestNode::start();
+    let path = format!("/v1/events/{}/members", add_plan(node));
+    let file = "Member No;First name;Surname;E-mail;Last day\n\
+        7;Ann;Byron;byron@buyer.example;31/12/2090\n\
+        17;Anna;Müller;anna@buyer.example;31/12/2090\n\
+        27;Bob;Byron;bob@buyer.example;31/12/2090\n";
+    assert_eq!(node.post(&format!("{path}/import"), file)["added"], 3);
+    let found = |query: &str| {
+        let list = node.get(&format!("{path}?q={query}"));
+        assert_eq!(list["next_page"], Value::Null, "{query}");
+        let mut numbers =
+            Vec::from_iter(list["members"].as_array().unwrap().iter().map(|it| text(&it["member_number"])));
+        numbers.sort();
+        numbers.join(" ")
+    };
+    let card = text(&node.get(&format!("{path}?q=Bob"))["members"][0]["card"]).replace(' ', "%20");
+    for (query, numbers) in [
+        ("Ann", "7"),
+        ("byron", "27 7"),
+        ("mueller%20anna", "17"),
+        ("bob@buyer.example", "27"),
+        ("7", "7"),
+        (card.as_str(), "27"),
+        ("yro", "27 7"),
+        ("nobody", ""),
+    ] {
+        assert_eq!(found(query), numbers, "{query}");
+    }
+}

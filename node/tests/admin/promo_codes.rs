@@ -47,9 +47,28 @@ fn added_codes_work_once_and_survive_the_price_file() {
     let row = json!(["00-GRÜN", "guests", null, "added", 1, 0, 1, "2", "20.00", "EUR"]);
     until("the report has the order", || (send(get(&path("codes")), 0)["rows"][0] == row).then_some(()));
 
+    // Pages have every code once, in the order of one long page.
+    let all = send(get(&path("codes?page_size=5000")), 1);
+    let (mut page, mut paged) = (send(get(&path("codes")), 2), Vec::new());
+    assert_eq!((page["rows"].as_array().unwrap().len(), &page["rows_in_all"]), (1000, &json!(3001)));
+    loop {
+        paged.extend(page["rows"].as_array().unwrap().iter().map(|row| row[0].clone()));
+        let Some(next) = page["next_page"].as_str().map(str::to_owned) else { break };
+        page = send(get(&path(&format!("codes?page={next}"))), 0);
+    }
+    assert_eq!(paged.len(), 3001);
+    assert!(paged.iter().eq(all["rows"].as_array().unwrap().iter().map(|row| &row[0])));
+    for query in ["page=x", "page_size=0", "page_size=5001", "page=0&format=csv"] {
+        assert_eq!(get(&path(&format!("codes?{query}"))).send(0).status, 400, "{query}");
+    }
+
     let remove = r#"{"rule": "guests", "all": true}"#;
     let removed = send(post(&path("codes/remove"), remove), 0);
     assert_eq!(removed["removed"], 3001);
+    until("only the two used codes are left in the report", || {
+        let report = send(get(&path("codes")), 0);
+        (report["rows_in_all"] == 2 && report["rows"][0][3] == "removed").then_some(())
+    });
     assert_eq!(hold("00-GRÜN").send(1).json()["reason"], "UNKNOWN_CODE");
     send(put(&path("prices"), PRICES), 2);
 }

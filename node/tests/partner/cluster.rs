@@ -18,6 +18,7 @@ use onsale_cluster::{Cluster, Config, Founder};
 use onsale_core::ids::SaleId;
 use onsale_core::rules::SaleRules;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
+use onsale_engine::organisers::ActorServer;
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
@@ -42,6 +43,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 pub struct Node {
     cluster: Cluster,
+    pub router: Arc<ClusterRouter>,
     pub sales: Arc<Sales>,
     gateway: Gateway,
     pub channel: Channel,
@@ -67,6 +69,7 @@ impl Node {
         .await
         .unwrap();
         let router = Arc::new(ClusterRouter::new(sales.clone()));
+        onsale_engine::register_queries(&router);
         let config = Config {
             node_id: id,
             founders: founders.to_vec(),
@@ -86,7 +89,7 @@ impl Node {
         let forwarding = Forwarding::service(router.clone(), &gateway_config, tracer.clone());
         let waits = Arc::new(WaitTimes::new(&registry).unwrap());
         let reads = onsale_grpc::for_peers(router.clone(), Arc::clone(&waits));
-        let services = reads.add_service(forwarding);
+        let services = reads.add_service(forwarding).add_service(ActorServer::service(Arc::clone(&router)));
         sales.set_cluster_level(onsale_map::level::HIGHEST);
         let machines = Arc::new(SaleMachines(sales.clone()));
         let cluster = Cluster::start(config, components, machines, services, &registry).await.unwrap();
@@ -99,7 +102,7 @@ impl Node {
             Authenticator::new(router.clone()),
             Arc::clone(&router) as _,
             gateway.clone(),
-            router,
+            Arc::clone(&router) as _,
             Arc::new(SystemWallClock),
             shutdown_rx,
             RpcMetrics::new(&registry).unwrap(),
@@ -111,7 +114,7 @@ impl Node {
         let incoming = TcpListenerStream::new(listener).map(|io| io.map(InboundConnection::plain));
         tokio::spawn(onsale_grpc::serve(partners, incoming));
         let channel = Endpoint::from_shared(format!("http://{address}")).unwrap();
-        Node { cluster, sales, gateway, channel: channel.connect_lazy(), traces, shutdown, _dir: dir }
+        Node { cluster, router, sales, gateway, channel: channel.connect_lazy(), traces, shutdown, _dir: dir }
     }
 
     async fn change_map(&self, change: Change) {

@@ -36,6 +36,8 @@ pub(super) fn start(engine: &Engine, components: &Components, providers: Provide
         logs: Logs::detached(),
         tracer: engine.tracer.clone(),
     }));
+    // No HTTP server runs here, but building the routes also registers the handlers of queries.
+    admin.routes();
     admin.platform.start_recoveries();
     admin.money.watch_providers(REFUND_UNMATCHED_AFTER);
     Ok(admin)

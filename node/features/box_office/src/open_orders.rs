@@ -1,6 +1,7 @@
 //! Lists the orders whose payment is awaited, and the *disowned* ones: those that the owner of their email address
 //! has reported as somebody else's.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,9 +14,12 @@ use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
+use onsale_domain::customers::Viewer;
 use onsale_domain::orders::vault::{DisclosureKind, Envelope};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::privacy::PersonSearch;
+use onsale_engine::query::{Gathered, Query, Share, wire};
+use serde::{Deserialize, Serialize};
 
 use crate::BoxOfficeAdmin;
 
@@ -25,6 +29,27 @@ const REFERENCE_PART_MIN: usize = 4;
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::list_open_orders);
+    routes.add_query(BoxOfficeAdmin::find_open_orders);
+}
+
+#[derive(Serialize, Deserialize)]
+struct FindOpenOrders {
+    text: String,
+    is_masked: bool,
+    #[serde(with = "wire::stored")]
+    viewer: Option<Viewer>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Found {
+    order: OpenOrder,
+    /// Whether it shows unmasked personal data.
+    has_personal_data: bool,
+}
+
+impl Query for FindOpenOrders {
+    const NAME: &'static str = "box_office.find_open_orders";
+    type Part = Vec<Found>;
 }
 
 impl BoxOfficeAdmin {
@@ -34,45 +59,64 @@ impl BoxOfficeAdmin {
         ListOpenOrders { query: search }: ListOpenOrders,
     ) -> Answer<OpenOrders> {
         let caller = &call.caller;
-        if let Some(event_id) = search.event.map(SaleId) {
+        let events = if let Some(event_id) = search.event.map(SaleId) {
             if let Some(own) = &caller.organiser {
                 self.node.check_event_owner(event_id, own)?;
             }
-            // Without a local replica, this redirects to a node that has one.
-            self.node.replica(event_id)?;
+            self.node.event_entry(event_id)?;
+            vec![event_id]
+        } else {
+            self.node.current_event_ids(caller).await
+        };
+        let query = FindOpenOrders {
+            text: search.q.unwrap_or_default().trim().to_owned(),
+            is_masked: !caller.role.may(Right::ReadPersonal),
+            viewer: self.node.order_scope(caller).map(OrderScope::viewer),
+        };
+        let Gathered { parts, missing } = self.node.page_queries().ask(query, events).await?;
+        let mut found = Vec::from_iter(parts.into_iter().flatten());
+        found.sort_by_key(|it| Reverse(it.order.event_id));
+        found.truncate(ROWS_MAX);
+        let disclosed = BTreeSet::from_iter(found.iter().filter(|it| it.has_personal_data).map(|it| it.order.event_id));
+        for event_id in disclosed {
+            self.node.audit_read(SaleId(event_id), DisclosureKind::List).await?;
         }
-        let mut events = self.node.select_events(caller, onsale_engine::timeline::EventIndex::current);
-        events.retain(|it| search.event.is_none_or(|id| id == it.sale_id));
-        let (is_masked, scope) = (!caller.role.may(Right::ReadPersonal), self.node.order_scope(caller));
-        let (text, mut orders) = (search.q.unwrap_or_default(), Vec::new());
-        for event in events {
-            let event_id = SaleId(event.sale_id);
-            let Ok(replica) = self.node.replica(event_id) else { continue };
-            let text = text.trim().to_owned();
+        Ok(OpenOrders {
+            orders: found.into_iter().map(|it| it.order).collect(),
+            events_elsewhere: missing.events.len(),
+        })
+    }
+
+    async fn find_open_orders(&self, query: &FindOpenOrders, share: &Share) -> Answer<Vec<Found>> {
+        let (is_masked, scope, mut orders) = (query.is_masked, query.viewer.map(OrderScope::from), Vec::new());
+        for replica in share.events.iter().rev() {
+            let (event_id, text) = (replica.id(), query.text.clone());
             let has_any = move |sale: &Sale, _: u64| !find(sale, scope, "", None).is_empty();
-            let has_any = replica.read_or_cached(has_any, |_: &ArchiveSummary| Some(false)).await;
-            // A frozen event must not hide the orders of the others.
-            if !has_any.unwrap_or(false) {
-                continue;
+            match replica.read_or_cached(has_any, |_: &ArchiveSummary| Some(false)).await {
+                Ok(true) => {}
+                Ok(false) => continue,
+                // A frozen event must not hide the orders of the others.
+                Err(_) => {
+                    share.skip(event_id);
+                    continue;
+                }
             }
-            let master = if is_masked { None } else { self.node.event_master_key(&replica).await? };
+            let master = if is_masked { None } else { self.node.event_master_key(replica).await? };
             let person = master.map(|it| PersonSearch::new(it, event_id, &text));
-            let limit = ROWS_MAX - orders.len();
+            let (name, limit) = (self.node.event_entry(event_id)?.name, ROWS_MAX - orders.len());
             let read = move |sale: &Sale, _: u64| {
                 let found = find(sale, scope, &text, person.as_ref()).into_iter().take(limit);
-                Vec::from_iter(found.map(|order| row(sale, event_id, &event.name, order)))
+                Vec::from_iter(found.map(|order| row(sale, event_id, &name, order)))
             };
-            let rows = self.node.read(&replica, read).await?;
-            if !is_masked && rows.iter().any(|(_, contact)| contact.is_some()) {
-                self.node.audit_read(event_id, DisclosureKind::List).await?;
-            }
+            let rows = self.node.read(replica, read).await?;
             let decryptor = self.node.decryptor(event_id).masked_if(is_masked);
             for (row, contact) in rows {
                 let buyer = decryptor.decrypt(contact.as_ref()).map_err(Problem::rejected)?;
-                orders.push(OpenOrder { name: buyer.name, email: buyer.mail, ..row });
+                let order = OpenOrder { name: buyer.name, email: buyer.mail, ..row };
+                orders.push(Found { order, has_personal_data: !is_masked && contact.is_some() });
             }
         }
-        Ok(OpenOrders { orders })
+        Ok(orders)
     }
 }
 

@@ -1,89 +1,69 @@
 //! Pages through the orders of one event or of all events, newest first.
 //!
-//! It reads the sales rather than the index, which has no names or tickets and may lack the latest orders. An
-//! archived event is loaded only if its filter accepts the search.
+//! It reads the sales rather than the index, which has no names or tickets and may lack the latest orders. The groups
+//! first `find` the positions of their matching orders. Only those that make up the page are then turned into `rows`.
 
-use std::collections::BTreeSet;
+mod find;
+mod rows;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
-use onsale_admin::event_facts::PAGE_SIZE;
 use onsale_admin::order_scope::OrderScope;
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::tables::RemainingRows;
-use onsale_api::call::{Answer, Caller};
+use onsale_api::call::Answer;
 use onsale_api::operation::Reply;
 use onsale_api::operations::box_office::reports::{ListOrders, ListTickets};
-use onsale_api::problem::{Problem, Reason};
-use onsale_api::reports::Filter;
+use onsale_api::problem::Problem;
 use onsale_api::requests;
-use onsale_api::table::{Column, Provenance, Row, Table};
+use onsale_api::table::{Cell, Row, Table};
 use onsale_auth::role::Right;
 use onsale_core::ids::SaleId;
-use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_domain::orders::vault::DisclosureKind;
-use onsale_engine::archive::ArchiveSummary;
-use onsale_engine::archive::order_filter::OrderQuery;
-use onsale_engine::timeline::EventIndex;
+use onsale_engine::query::{Gathered, Query, SortedPage};
+use onsale_map::GroupId;
 use onsale_reports::answers::AnswerColumns;
 use onsale_reports::lists::List;
-use onsale_reports::order_search::OrderSearch;
-use onsale_reports::{EventFacts, OrderFacts, order_search};
 
+use self::find::{Criteria, FindOrders, Position, ReachEvents, Unavailable};
+use self::rows::ReadRows;
 use crate::BoxOfficeAdmin;
 
 /// A step ends after scanning this many orders, whether or not they match.
 const SCANNED_MAX: u32 = 2_000_000;
-/// The orders scanned in one read. Most orders do not match a search, and are cheap to skip.
-const SCANNED_PER_READ: u32 = 8 * PAGE_SIZE;
-/// Replaces `SCANNED_PER_READ` for a search that has to decrypt personal data, which is slower.
-const DECRYPTED_PER_READ: u32 = PAGE_SIZE / 4;
-/// In a search, loading an archived event counts as scanning this many orders.
-const SCANNED_PER_LOAD: u32 = 10_000;
-/// The events whose filters are checked between two yields.
-const EVENTS_PER_BATCH: usize = 500;
+/// The events that the first round of a search for a text covers. A plain list starts with one, which often fills its
+/// page. Each further round covers twice as many.
+const FIRST_SEARCHED: usize = 64;
+const EVENTS_PER_ROUND_MAX: usize = 2_000;
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::list_orders);
     routes.add(BoxOfficeAdmin::list_tickets);
+    find::routes(routes);
+    rows::routes(routes);
 }
 
 /// A resumable scan of orders.
 struct OrderScan {
     node: Arc<LocalNode>,
     list: List,
-    provenance: Provenance,
-    filter: Filter,
-    /// Whether personal data is masked, because the caller lacks the permission to read it.
-    is_masked: bool,
-    is_one_event: bool,
-    scope: Option<OrderScope>,
-    query: Arc<OrderQuery>,
+    criteria: Criteria,
+    event: Option<SaleId>,
     organiser: Option<Arc<str>>,
-    /// The events that only other nodes can read.
-    remote: BTreeSet<SaleId>,
-    /// The first event, and the order number below which its scan starts.
-    start: (SaleId, u32),
-    /// A stack of the next events. Outside `refill`, it is empty only if no older event can match.
-    events: Vec<SaleId>,
-    /// The highest event ID that `refill` has yet to consider.
-    unlisted: Option<SaleId>,
-    current: Option<EventScan>,
+    /// Where the scan resumes, or `None` at its end.
+    next: Option<Position>,
     /// Only the list of a single event has answers.
     answers: Option<AnswerColumns>,
-}
-
-struct EventScan {
-    replica: SaleHandle,
-    event: EventFacts,
-    search: Arc<OrderSearch>,
-    /// The orders below this number have not been scanned yet.
-    below: u32,
-    /// Whether the audit log has recorded that this event's personal data was read.
-    is_audited: bool,
+    /// The events that were left out, and the groups that are not asked again.
+    missing: BTreeSet<SaleId>,
+    down: BTreeSet<GroupId>,
+    /// The last event for which the audit log has recorded that its personal data was read.
+    audited: Option<SaleId>,
 }
 
 impl BoxOfficeAdmin {
@@ -97,215 +77,146 @@ impl BoxOfficeAdmin {
 
     async fn reply_with_list(&self, call: &Call, list: List, query: requests::OrderQuery) -> Answer<Reply> {
         let (filter, (size, start)) = (query.filter()?, query.page()?);
+        let (caller, event) = (&call.caller, query.event.map(SaleId));
         let request = self.node.admit_table(call, query.format)?;
-        let mut scan = self.start_scan(&call.caller, list, filter, query.event.map(SaleId), start).await?;
-        let rows = scan.step(size).await?;
-        let table = Table {
-            rows_in_all: None,
-            next_page: scan.position().map(|(event_id, below)| format!("{event_id}.{below}")),
-            ..Table::new(scan.provenance.clone(), &scan.columns(), rows)
-        };
-        request.reply_with_page(table, Some(Box::new(scan)))
-    }
-
-    /// Starts a scan, or resumes one from an [`OrderScan::position`].
-    async fn start_scan(
-        &self,
-        caller: &Caller,
-        list: List,
-        filter: Filter,
-        event: Option<SaleId>,
-        start: Option<(SaleId, u32)>,
-    ) -> Answer<OrderScan> {
-        let mut remote = BTreeSet::<SaleId>::new();
-        let provenance = match event {
-            Some(event_id) => {
-                if let Some(own) = &caller.organiser {
-                    self.node.check_event_owner(event_id, own)?;
-                }
-                let (_, facts) = self.node.event_facts(event_id).await?;
-                self.node.report_header(list.name(), Some(&facts))
-            }
-            None => {
-                remote.extend(self.node.select_events(caller, EventIndex::current).iter().map(|it| SaleId(it.sale_id)));
-                remote.retain(|event_id| self.node.replica(*event_id).is_err());
-                let mut provenance = self.node.report_header(list.name(), None);
-                provenance.events_elsewhere = remote.len();
-                provenance
-            }
-        };
-        // When resuming, skip the newer events, which have been scanned already.
-        let start = start.unwrap_or((SaleId(u64::MAX), u32::MAX));
-        let mut answers = None;
+        let (mut provenance, mut answers) = (self.node.report_header(list.name(), None), None);
         if let Some(event_id) = event {
-            let columns = move |sale: &Sale, _| AnswerColumns::of(sale, list);
-            answers = self.node.read(&self.node.replica(event_id)?, columns).await?;
+            if let Some(own) = &caller.organiser {
+                self.node.check_event_owner(event_id, own)?;
+            }
+            let (replica, facts) = self.node.event_facts(event_id).await?;
+            provenance = self.node.report_header(list.name(), Some(&facts));
+            answers = self.node.read(&replica, move |sale: &Sale, _| AnswerColumns::of(sale, list)).await?;
+        } else if query.format.is_some() {
+            // A download that has begun can only break off, so refuse it first if it cannot be whole.
+            self.node.queries().ask_whole(ReachEvents {}, self.node.visible_event_ids(caller)).await?;
         }
-        let is_masked = !caller.role.may(Right::ReadPersonal);
+        let is_page_of_all = event.is_none() && query.format.is_none();
+        let criteria = Criteria {
+            filter: filter.into(),
+            is_masked: !caller.role.may(Right::ReadPersonal),
+            is_one_event: event.is_some(),
+            viewer: self.node.order_scope(caller).map(OrderScope::viewer),
+            unavailable: if is_page_of_all { Unavailable::LeaveOut } else { Unavailable::Refuse },
+        };
+        let (first, below) = start.unwrap_or((SaleId(u64::MAX), u32::MAX));
         let mut scan = OrderScan {
-            query: Arc::new(OrderQuery::new(&filter.words, filter.placed_ms.clone(), !is_masked)),
-            organiser: caller.organiser.clone(),
-            answers,
-            scope: self.node.order_scope(caller),
             node: Arc::clone(&self.node),
             list,
-            provenance,
-            filter,
-            is_masked,
-            is_one_event: event.is_some(),
-            remote,
-            start,
-            events: Vec::from_iter(event.filter(|id| *id <= start.0)),
-            unlisted: event.is_none().then_some(start.0),
-            current: None,
+            criteria,
+            event,
+            organiser: caller.organiser.clone(),
+            next: Some(Position::new(first, below)),
+            answers,
+            missing: BTreeSet::new(),
+            down: BTreeSet::new(),
+            audited: None,
         };
-        scan.refill().await;
-        Ok(scan)
+        let rows = scan.step(size).await?;
+        provenance.events_elsewhere = scan.missing.len();
+        let mut columns = list.columns();
+        columns.extend(scan.answers.iter().flat_map(AnswerColumns::columns));
+        let table = Table {
+            rows_in_all: None,
+            next_page: scan.next.map(|it| format!("{}.{}", it.event(), it.below())),
+            ..Table::new(provenance, &columns, rows)
+        };
+        request.reply_with_page(table, Some(Box::new(scan)))
     }
 }
 
 impl RemainingRows for OrderScan {
     fn next_rows(&mut self, count: usize) -> BoxFuture<'_, Answer<Option<Vec<Row>>>> {
-        Box::pin(async move { if self.position().is_some() { self.step(count).await.map(Some) } else { Ok(None) } })
+        Box::pin(async move { if self.next.is_some() { self.step(count).await.map(Some) } else { Ok(None) } })
     }
 }
 
 impl OrderScan {
-    fn columns(&self) -> Vec<Column> {
-        let mut columns = self.list.columns();
-        columns.extend(self.answers.iter().flat_map(AnswerColumns::columns));
-        columns
-    }
-
-    /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
-    fn position(&self) -> Option<(SaleId, u32)> {
-        let current = self.current.as_ref().map(|it| (it.event.event_id, it.below));
-        current.or(self.events.last().map(|id| (*id, self.first_below(*id))))
-    }
-
-    fn first_below(&self, event_id: SaleId) -> u32 {
-        if event_id == self.start.0 { self.start.1 } else { u32::MAX }
-    }
-
-    /// Lists older events until one may match.
-    async fn refill(&mut self) {
-        while self.events.is_empty()
-            && let Some(last) = self.unlisted
-        {
-            tokio::task::yield_now().await;
-            let (own, map) = (self.organiser.as_deref(), self.node.map());
-            let batch = self.node.event_index().page(own, last, EVENTS_PER_BATCH);
-            self.unlisted = batch.first().and_then(|(id, _)| id.0.checked_sub(1).map(SaleId));
-            for (id, summary) in batch {
-                if summary.is_none_or(|it| it.orders.may_match(&self.query))
-                    && map.sales.get(&id.0).is_some_and(|it| own.is_none_or(|own| own == it.organiser))
-                    && !self.remote.contains(&id)
-                {
-                    self.events.push(id);
-                }
-            }
-        }
-    }
-
-    /// Returns whether an event may match, or `None` unless it is archived. `refill` checks only the finished ones.
-    async fn check_archived(&self, event_id: SaleId) -> Option<bool> {
-        let replica = self.node.replica(event_id).ok().filter(SaleHandle::is_archived)?;
-        let query = Arc::clone(&self.query);
-        let check = move |it: &ArchiveSummary| Some(it.business().is_none_or(|it| it.orders.may_match(&query)));
-        replica.read_or_cached(|_, _| true, check).await.ok()
-    }
-
     /// Returns the rows of up to `limit` more matching orders.
-    async fn step(&mut self, mut limit: usize) -> Answer<Vec<Row>> {
-        let (mut rows, mut scanned) = (Vec::new(), 0);
-        while limit > 0 && scanned < SCANNED_MAX {
-            let mut scan = match self.current.take() {
-                Some(scan) => scan,
-                None => {
-                    let Some(event_id) = self.events.pop() else { break };
-                    self.refill().await;
-                    match self.check_archived(event_id).await {
-                        Some(false) if !self.is_one_event => continue,
-                        Some(_) if !self.filter.words.is_empty() => scanned += SCANNED_PER_LOAD,
-                        _ => {}
-                    }
-                    self.begin(event_id, self.first_below(event_id)).await?
-                }
-            };
-            let (search, from, scope) = (Arc::clone(&scan.search), scan.below, self.scope);
-            // Scan one page backwards. The page is bounded, because the read blocks the sale's actor.
-            let page = self.node.read(&scan.replica, move |sale, _| {
-                let (mut found, mut below) = (Vec::new(), from);
-                let page_size = if search.decrypts(sale) { DECRYPTED_PER_READ } else { SCANNED_PER_READ };
-                while below > from.saturating_sub(page_size) && found.len() < limit.min(PAGE_SIZE as usize) {
-                    below -= 1;
-                    if search.matches(sale, below)
-                        && let Some(facts) = OrderFacts::of(sale, below)
-                        && !scope.is_some_and(|scope| scope.hides_lease(sale, facts.order.id))
-                    {
-                        found.push((sale.answers(facts.order.id), facts));
-                    }
-                }
-                (found, below)
-            });
-            let (mut found, below) = page.await?;
-            let event_id = scan.event.event_id;
-            let decryptor = self.node.decryptor(event_id).masked_if(self.is_masked);
-            for (answers, order) in &mut found {
-                let has_names = order.decrypt(&decryptor).map_err(Problem::rejected)?;
-                if (has_names || !answers.is_empty()) && !self.is_masked && !scan.is_audited {
-                    self.node.audit_read(event_id, DisclosureKind::List).await?;
-                    scan.is_audited = true;
-                }
+    async fn step(&mut self, limit: usize) -> Answer<Vec<Row>> {
+        let mut count = if self.criteria.filter.has_words() { FIRST_SEARCHED } else { 1 };
+        let (mut found, mut scanned) = (Vec::new(), 0_u32);
+        while let Some(from) = self.next
+            && found.len() < limit
+            && scanned < SCANNED_MAX
+        {
+            let (events, older) = self.events_from(from.event(), count);
+            let wanted = limit - found.len();
+            let query = FindOrders { criteria: self.criteria.clone(), from, limit: wanted };
+            let (parts, mut missing) = self.ask(query, events).await?;
+            scanned = parts.iter().fold(scanned, |sum, part| sum.saturating_add(part.scanned));
+            let page = SortedPage::merge(Vec::from_iter(parts.into_iter().map(|part| part.page)), wanted);
+            found.extend(page.rows.into_iter().map(|(position, ())| position));
+            self.next = page.next.or(older.map(Position::start_of));
+            // An event that the page does not reach is not missing from it.
+            missing.retain(|id| self.next.is_none_or(|next| Position::start_of(*id) < next));
+            self.missing.append(&mut missing);
+            count = EVENTS_PER_ROUND_MAX.min(2 * count);
+        }
+        self.rows_at(found).await
+    }
+
+    /// Returns up to `count` of the caller's events from `newest` backwards, and the next older one.
+    fn events_from(&self, newest: SaleId, count: usize) -> (Vec<SaleId>, Option<SaleId>) {
+        if let Some(event_id) = self.event {
+            return (Vec::from_iter((event_id <= newest).then_some(event_id)), None);
+        }
+        let (own, index) = (self.organiser.as_deref(), self.node.event_index());
+        let mut events = Vec::from_iter(index.page(own, newest, count + 1).into_iter().map(|(id, _)| id));
+        let older = (events.len() > count).then(|| events.remove(0));
+        // The index also lists the events that the organiser has given away.
+        events.retain(|id| index.map.sales.get(&id.0).is_some_and(|it| own.is_none_or(|own| own == it.organiser)));
+        (events, older)
+    }
+
+    /// Returns the groups' parts, and the events that are left out.
+    async fn ask<Q: Query>(
+        &mut self,
+        query: Q,
+        events: Vec<SaleId>,
+    ) -> Result<(Vec<Q::Part>, BTreeSet<SaleId>), Problem> {
+        if self.criteria.unavailable == Unavailable::Refuse {
+            return Ok((self.node.queries().ask_whole(query, events).await?, BTreeSet::new()));
+        }
+        let map = self.node.map();
+        let (skipped, events): (Vec<SaleId>, Vec<SaleId>) =
+            events.into_iter().partition(|id| map.sales.get(&id.0).is_some_and(|it| self.down.contains(&it.group)));
+        // A search may have to load archived events, so it gets more time.
+        let queries = if self.criteria.filter.has_words() { self.node.queries() } else { self.node.page_queries() };
+        let Gathered { parts, missing } = queries.ask(query, events).await?;
+        self.down.extend(missing.groups);
+        Ok((parts, missing.events.into_iter().chain(skipped).collect()))
+    }
+
+    /// Returns the rows of these orders, and records in the audit log whose personal data they show.
+    async fn rows_at(&mut self, positions: Vec<Position>) -> Answer<Vec<Row>> {
+        let mut orders = BTreeMap::<u64, Vec<u32>>::new();
+        for position in positions {
+            orders.entry(position.event().0).or_default().push(position.order());
+        }
+        let events = Vec::from_iter(orders.keys().copied().map(SaleId));
+        let query = ReadRows { list: self.list, is_masked: self.criteria.is_masked, orders };
+        let mut read = Vec::new();
+        if self.event.is_some() {
+            // The request was forwarded to a replica, which has the event's columns of answers.
+            for event_id in events {
+                read.push(query.read(&self.node, event_id, self.answers.as_ref()).await?);
             }
-            // Load the seating plan only once there is a row that needs seat names.
-            if !found.is_empty() && scan.event.map.sections.is_empty() {
-                scan.event = self.node.with_plan(&scan.replica, scan.event).await?;
+        } else {
+            let (parts, mut missing) = self.ask(query, events).await?;
+            self.missing.append(&mut missing);
+            read.extend(parts.into_iter().flatten());
+        }
+        read.sort_by_key(|it| Reverse(it.event_id));
+        let mut rows = Vec::new();
+        for event in read {
+            let event_id = SaleId(event.event_id);
+            if event.has_personal_data && self.audited != Some(event_id) {
+                self.node.audit_read(event_id, DisclosureKind::List).await?;
+                self.audited = Some(event_id);
             }
-            for (answers, order) in &found {
-                let first = rows.len();
-                self.list.add_rows(&mut rows, &scan.event, order);
-                if let Some(columns) = &self.answers {
-                    let answers = decryptor.answers(answers).map_err(Problem::rejected)?;
-                    columns.extend(&mut rows[first..], order, &answers);
-                }
-            }
-            // The page covered the orders `below..from`. Once `below` is 0, the next pass starts on the next event.
-            (limit, scanned) = (limit - found.len(), scanned + (from - below));
-            self.current = (below > 0).then_some(EventScan { below, ..scan });
+            rows.extend(event.rows.into_iter().map(|row| Vec::from_iter(row.into_iter().map(Cell::from))));
         }
         Ok(rows)
-    }
-
-    async fn begin(&self, event_id: SaleId, mut below: u32) -> Answer<EventScan> {
-        let Some((replica, mut event)) = self.node.local_event_facts(event_id).await? else {
-            let reason = format!("event {event_id} has just moved off this node. Try again");
-            return Err(Problem::new(Reason::NotReady, reason).into());
-        };
-        // A search of all events does not load every hall's plan for a name. Days and slots are standing sections.
-        let has_standing =
-            |sale: &Sale, _: u64| sale.venue().sections.iter().any(|it| matches!(it, SectionPlan::General { .. }));
-        let may_name_section = order_search::may_name_section(&self.filter.words)
-            && (self.is_one_event || self.node.read(&replica, has_standing).await?);
-        if (self.filter.may_name_seats() || may_name_section) && event.orders > 0 {
-            event = self.node.with_plan(&replica, event).await?;
-        }
-        // The master key is needed only to search personal data, which a masked caller may not do.
-        let master = if self.is_masked || self.filter.words.trim().is_empty() {
-            None
-        } else {
-            self.node.event_master_key(&replica).await?
-        };
-        let (mut filter, map) = (self.filter.clone(), Arc::clone(&event.map));
-        // Restrict the filter to the caller's own partner, if the caller is confined to one.
-        if let Some(own) = self.node.confined_to(self.scope, Some(event_id)).await?
-            && *filter.partner.get_or_insert(own.0) != own.0
-        {
-            // The caller asks for another partner's orders, so none can match.
-            below = 0;
-        }
-        let prepare = move |sale: &Sale, now_ms| OrderSearch::new(filter, event_id, &map, master, sale, now_ms);
-        let search = self.node.read(&replica, prepare).await?;
-        Ok(EventScan { replica, below: below.min(event.orders), event, search: Arc::new(search), is_audited: false })
     }
 }

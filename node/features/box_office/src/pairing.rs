@@ -4,6 +4,7 @@
 //! a secret of its own, so a photograph of a used code is worthless.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_admin::LocalNode;
@@ -19,10 +20,12 @@ use onsale_auth::key;
 use onsale_auth::role::{Right, Role};
 use onsale_auth::secret::random;
 use onsale_core::ids::SaleId;
+use onsale_engine::query::{Query, Share};
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{Access, PairingLimits, PutKey, RevokeKey};
 use onsale_map::{ApiKey, SaleEntry};
 use onsale_units::message;
+use serde::{Deserialize, Serialize};
 
 use crate::BoxOfficeAdmin;
 
@@ -31,11 +34,32 @@ const CODE_LIFETIME_MS: u64 = 600_000;
 const AFTER_EVENT_MS: u64 = 86_400_000;
 /// The cluster map is copied on every change, so one organiser must not be able to bloat it.
 const PAIRINGS_MAX: usize = 500;
+/// A group that is down must not keep a phone from the doors of the other events.
+const DOOR_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::list_pairings);
     routes.add(BoxOfficeAdmin::create_pairing);
     routes.add(BoxOfficeAdmin::get_door_device);
+    routes.add_query(BoxOfficeAdmin::list_cancelled);
+    routes.add_query(BoxOfficeAdmin::get_entry_end);
+}
+
+#[derive(Serialize, Deserialize)]
+struct ListCancelled {}
+
+impl Query for ListCancelled {
+    const NAME: &'static str = "box_office.list_cancelled";
+    type Part = Vec<u64>;
+}
+
+/// Asks until when any of the events admits people.
+#[derive(Serialize, Deserialize)]
+struct GetEntryEnd {}
+
+impl Query for GetEntryEnd {
+    const NAME: &'static str = "box_office.get_entry_end";
+    type Part = u64;
 }
 
 impl BoxOfficeAdmin {
@@ -116,14 +140,12 @@ impl BoxOfficeAdmin {
         });
         visible.truncate(EVENTS_MAX);
         visible.sort_by_key(|event| (event.starts_at_ms, event.sale_id));
-        let mut events = Vec::new();
-        for event in &visible {
-            let cancelled = match self.node.replica(SaleId(event.sale_id)) {
-                Ok(replica) => replica.remarks().await.is_ok_and(|it| it.is_cancelled),
-                Err(_) => false,
-            };
-            events.push(DoorEvent { entry: self.node.view(event), cancelled });
-        }
+        let ids = Vec::from_iter(visible.iter().map(|it| SaleId(it.sale_id)));
+        let found = self.node.queries().within(DOOR_TIMEOUT).ask(ListCancelled {}, ids).await?;
+        let cancelled = Vec::from_iter(found.parts.into_iter().flatten());
+        let describe =
+            |it: &SaleEntry| DoorEvent { entry: self.node.view(it), cancelled: cancelled.contains(&it.sale_id) };
+        let events = Vec::from_iter(visible.iter().map(describe));
         Ok(DoorDevice {
             name: self.team.account(caller).0,
             is_paired: limits.is_some(),
@@ -131,6 +153,25 @@ impl BoxOfficeAdmin {
             until_ms: caller_expiry_ms(&self.node, caller).unwrap_or(0),
             events,
         })
+    }
+
+    async fn list_cancelled(&self, _: &ListCancelled, share: &Share) -> Answer<Vec<u64>> {
+        let mut cancelled = Vec::new();
+        for replica in &share.events {
+            if replica.remarks().await.is_ok_and(|it| it.is_cancelled) {
+                cancelled.push(replica.id().0);
+            }
+        }
+        Ok(cancelled)
+    }
+
+    async fn get_entry_end(&self, _: &GetEntryEnd, share: &Share) -> Answer<u64> {
+        let mut last_ms = 0;
+        for replica in &share.events {
+            let end = self.node.read(replica, |sale, _| sale.retention(0).latest_ms).await;
+            last_ms = last_ms.max(end.unwrap_or(0));
+        }
+        Ok(last_ms)
     }
 
     /// After a postponement, extends an event's pairings to a day after its new date. A pairing that was to end early
@@ -198,15 +239,10 @@ async fn expiry_ms(
     events: &[SaleEntry],
 ) -> Result<u64, Problem> {
     let Some(until) = until else {
-        let mut last_ms = node.now_ms();
-        for event in events {
-            last_ms = last_ms.max(last_time_ms(event));
-            // Entry rules may admit people for days after the start.
-            if let Ok(replica) = node.replica(SaleId(event.sale_id)) {
-                let end = node.read(&replica, move |sale, _| sale.retention(last_ms).latest_ms);
-                last_ms = end.await.unwrap_or(last_ms);
-            }
-        }
+        // Entry rules may admit people for days after the start.
+        let ids = Vec::from_iter(events.iter().map(|it| SaleId(it.sale_id)));
+        let entry_ends = node.queries().within(DOOR_TIMEOUT).ask(GetEntryEnd {}, ids).await?.parts;
+        let last_ms = events.iter().map(last_time_ms).chain(entry_ends).fold(node.now_ms(), u64::max);
         let limit_ms = caller_expiry_ms(node, caller).unwrap_or(u64::MAX);
         return Ok(limit_ms.min(last_ms + AFTER_EVENT_MS));
     };

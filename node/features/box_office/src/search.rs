@@ -1,10 +1,10 @@
-//! Searches this node's index for orders and holds.
+//! Searches for orders and holds. Each group's are in the index of the nodes that have a replica of it.
 //!
-//! The index covers only the sales that have a replica on this node. A response that could be incomplete says how many
-//! events were not searched.
+//! A response that could be incomplete says how many events were not searched.
 
 use std::collections::BTreeSet;
 
+use onsale_admin::order_scope::OrderScope;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller, Search};
 use onsale_api::operations::box_office::search::{FindHold, FindOrder, SearchHolds, SearchOrders};
@@ -13,8 +13,10 @@ use onsale_api::responses::{HoldPage, HoldRow, OrderPage, OrderRow};
 use onsale_api::text::{id_text, key_text, time_text};
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
 use onsale_domain::Sale;
+use onsale_domain::customers::Viewer;
+use onsale_engine::query::{Gathered, Missing, Share, SortedPage, wire};
 use onsale_index::{Index, Kind, Page, Query, QueryError, Row, RowState};
-use onsale_map::{Map, NodeId, SaleState};
+use serde::{Deserialize, Serialize};
 
 use crate::BoxOfficeAdmin;
 
@@ -26,71 +28,199 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::search_holds);
     routes.add(BoxOfficeAdmin::find_order);
     routes.add(BoxOfficeAdmin::find_hold);
+    routes.add_query(BoxOfficeAdmin::search_group);
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Kind")]
+enum SentKind {
+    Orders,
+    Holds,
+}
+
+/// A search of the index, as it travels between nodes.
+#[derive(Default, Serialize, Deserialize)]
+struct SearchIndex {
+    #[serde(with = "SentKind")]
+    kind: Kind,
+    #[serde(with = "wire::stored")]
+    viewer: Option<Viewer>,
+    event: Option<u64>,
+    partner: Option<u32>,
+    buyer: Option<u128>,
+    state: String,
+    id: Option<u128>,
+    from_ms: Option<u64>,
+    to_ms: Option<u64>,
+    limit: usize,
+    page_token: Option<String>,
+}
+
+impl onsale_engine::query::Query for SearchIndex {
+    const NAME: &'static str = "box_office.search_index";
+    type Part = Hits;
+}
+
+impl SearchIndex {
+    fn to_query(&self) -> Query {
+        Query {
+            kind: self.kind,
+            event: self.event.map(SaleId),
+            partner: self.partner.map(PartnerId),
+            buyer: self.buyer.map(BuyerId),
+            states: parse_states(&self.state),
+            id: self.id,
+            from_ms: self.from_ms,
+            to_ms: self.to_ms,
+            limit: self.limit,
+            page_token: self.page_token.clone(),
+            ..Query::default()
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Hits {
+    /// The keys are page tokens.
+    page: SortedPage<String, Hit>,
+    /// The number of events for which the index is behind.
+    lagging: usize,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Hit {
+    Order(OrderRow),
+    Hold(HoldRow),
+}
+
+impl Hit {
+    fn into_order(self) -> Option<OrderRow> {
+        if let Hit::Order(row) = self { Some(row) } else { None }
+    }
+
+    fn into_hold(self) -> Option<HoldRow> {
+        if let Hit::Hold(row) = self { Some(row) } else { None }
+    }
+}
+
+/// The groups' pages, and what they lack.
+struct Searched {
+    pages: Vec<SortedPage<String, Hit>>,
+    lagging: usize,
+    missing: Missing,
 }
 
 impl BoxOfficeAdmin {
     async fn search_orders(&self, call: &Call, SearchOrders { query }: SearchOrders) -> Answer<OrderPage> {
         let search = query.into_search(&ORDER_STATES)?;
-        let (page, events_elsewhere) = self.search(Kind::Orders, search, &call.caller).await?;
+        let (hits, events_elsewhere) = self.search(Kind::Orders, search, &call.caller).await?;
         Ok(OrderPage {
-            orders: page.rows.iter().map(order_row).collect(),
-            next_page: page.next_page_token,
-            events_missing: page.sales_missing,
+            orders: hits.page.rows.into_iter().filter_map(|(_, hit)| hit.into_order()).collect(),
+            next_page: hits.page.next,
+            events_missing: hits.lagging,
             events_elsewhere,
         })
     }
 
     async fn search_holds(&self, call: &Call, SearchHolds { query }: SearchHolds) -> Answer<HoldPage> {
         let search = query.into_search(&HOLD_STATES)?;
-        let (page, events_elsewhere) = self.search(Kind::Holds, search, &call.caller).await?;
+        let (hits, events_elsewhere) = self.search(Kind::Holds, search, &call.caller).await?;
         Ok(HoldPage {
-            holds: page.rows.iter().map(hold_row).collect(),
-            next_page: page.next_page_token,
-            events_missing: page.sales_missing,
+            holds: hits.page.rows.into_iter().filter_map(|(_, hit)| hit.into_hold()).collect(),
+            next_page: hits.page.next,
+            events_missing: hits.lagging,
             events_elsewhere,
         })
     }
 
     async fn find_order(&self, call: &Call, FindOrder { order_id }: FindOrder) -> Answer<OrderRow> {
-        let page = self.query_as(&call.caller, by_id(Kind::Orders, order_id.0)).await?;
-        let Some(row) = page.rows.first() else {
-            let problem = not_found(Reason::UnknownOrder, &page, &self.remote_sales(&call.caller));
-            return Err(problem.with("order_id", id_text(order_id.0)).into());
-        };
-        Ok(OrderRow { places: self.node.places_of_order(row.sale, order_id).await, ..order_row(row) })
+        let found = self.find_by_id(&call.caller, Kind::Orders, order_id.0).await;
+        let row = found.and_then(|hit| hit.and_then(Hit::into_order).ok_or_else(|| not_found(Reason::UnknownOrder)));
+        Ok(row.map_err(|problem| problem.with("order_id", id_text(order_id.0)))?)
     }
 
     async fn find_hold(&self, call: &Call, FindHold { hold_id }: FindHold) -> Answer<HoldRow> {
-        let page = self.query_as(&call.caller, by_id(Kind::Holds, hold_id.0)).await?;
-        let Some(row) = page.rows.first() else {
-            let problem = not_found(Reason::UnknownHold, &page, &self.remote_sales(&call.caller));
-            return Err(problem.with("hold_id", id_text(hold_id.0)).into());
-        };
-        Ok(HoldRow { places: self.node.places_of_hold(row.sale, hold_id).await, ..hold_row(row) })
+        let found = self.find_by_id(&call.caller, Kind::Holds, hold_id.0).await;
+        let row = found.and_then(|hit| hit.and_then(Hit::into_hold).ok_or_else(|| not_found(Reason::UnknownHold)));
+        Ok(row.map_err(|problem| problem.with("hold_id", id_text(hold_id.0)))?)
     }
 
     /// Returns the partner and channel that placed a hold, if it is in this node's index.
     pub(crate) async fn placed_by(&self, hold: HoldId) -> Option<(PartnerId, ChannelId)> {
-        let page = self.query_index(by_id(Kind::Holds, hold.0)).await.ok()?;
+        let query = Query { kind: Kind::Holds, id: Some(hold.0), limit: 1, ..Query::default() };
+        let page = self.query_index(query).await.ok()?;
         page.rows.first().map(|row| (row.partner, row.channel))
     }
 
-    fn remote_sales(&self, caller: &Caller) -> RemoteSales {
-        let (map, node) = (self.node.map(), self.node.parts.cluster.node_id());
-        remote_sales(&map, node, caller.organiser.as_deref())
+    async fn find_by_id(&self, caller: &Caller, kind: Kind, id: u128) -> Result<Option<Hit>, Problem> {
+        let query = SearchIndex { kind, id: Some(id), limit: 1, ..SearchIndex::default() };
+        self.ask_indexes(caller, query).await?.into_first()
     }
 
-    /// Returns the events of the caller's organiser, or `None` if the caller may see all events.
-    pub fn visible_event_ids(&self, caller: &Caller) -> Option<BTreeSet<SaleId>> {
-        let own = caller.organiser.as_deref()?;
-        let ids = self.node.event_index().newest(Some(own), usize::MAX);
-        Some(BTreeSet::from_iter(ids))
+    /// Returns a page, and the number of events that no node could search.
+    async fn search(&self, kind: Kind, search: Search, caller: &Caller) -> Result<(Hits, usize), Problem> {
+        let query = SearchIndex {
+            kind,
+            event: search.event.map(|it| it.0),
+            partner: search.partner,
+            buyer: search.buyer,
+            state: search.state.unwrap_or_default(),
+            from_ms: search.from_ms,
+            to_ms: search.to_ms,
+            limit: search.page_size,
+            page_token: search.page,
+            ..SearchIndex::default()
+        };
+        let local = query.to_query();
+        local.check_page_token().map_err(query_problem)?;
+        let Searched { pages, lagging, missing } = self.ask_indexes(caller, query).await?;
+        Ok((Hits { page: SortedPage::merge(pages, local.limit()), lagging }, missing.events.len()))
     }
 
     /// Searches the events and orders that the caller may see.
-    async fn query_as(&self, caller: &Caller, mut query: Query) -> Answer<Page> {
-        let scope = self.node.order_scope(caller);
-        query.among = self.visible_event_ids(caller);
+    async fn ask_indexes(&self, caller: &Caller, query: SearchIndex) -> Result<Searched, Problem> {
+        let event = query.event.map(SaleId);
+        let events = if let Some(event_id) = event {
+            if let Some(own) = &caller.organiser {
+                self.node.check_event_owner(event_id, own)?;
+            }
+            self.node.event_entry(event_id)?;
+            vec![event_id]
+        } else {
+            self.node.visible_event_ids(caller)
+        };
+        let query = SearchIndex { viewer: self.node.order_scope(caller).map(OrderScope::viewer), ..query };
+        let Gathered { parts, missing } = self.node.page_queries().ask(query, events).await?;
+        // If no index has answered, say why.
+        if parts.is_empty() && !missing.is_empty() && (event.is_some() || missing.cause.is_some()) {
+            return Err(missing.to_problem());
+        }
+        // An index counts the events of all its groups, so a sum would count them repeatedly.
+        let lagging = parts.iter().map(|it| it.lagging).max().unwrap_or(0);
+        Ok(Searched { pages: parts.into_iter().map(|it| it.page).collect(), lagging, missing })
+    }
+
+    async fn search_group(&self, search: &SearchIndex, share: &Share) -> Answer<Hits> {
+        let query = Query { among: Some(share.ids()), ..search.to_query() };
+        let page = self.query_in_scope(search.viewer.map(OrderScope::from), query).await?;
+        let mut rows = Vec::new();
+        for row in &page.rows {
+            let hit = match (search.kind, row.order) {
+                (Kind::Orders, Some(order)) if search.id.is_some() => {
+                    Hit::Order(OrderRow { places: self.node.places_of_order(row.sale, order).await, ..order_row(row) })
+                }
+                (Kind::Orders, _) => Hit::Order(order_row(row)),
+                (Kind::Holds, _) if search.id.is_some() => {
+                    Hit::Hold(HoldRow { places: self.node.places_of_hold(row.sale, row.hold).await, ..hold_row(row) })
+                }
+                (Kind::Holds, _) => Hit::Hold(hold_row(row)),
+            };
+            rows.push((row.page_token(), hit));
+        }
+        Ok(Hits { page: SortedPage { rows, next: page.next_page_token }, lagging: page.sales_missing })
+    }
+
+    async fn query_in_scope(&self, scope: Option<OrderScope>, mut query: Query) -> Answer<Page> {
         // A caller who is confined to one partner searches only its orders. `get_or_insert` sets that filter if the
         // query has none. If the query names another partner, nothing can match.
         if let Some(own) = self.node.confined_to(scope, query.event).await?
@@ -117,44 +247,30 @@ impl BoxOfficeAdmin {
         Ok(page)
     }
 
-    /// Also counts the events that the search misses. One within an event misses none, because it is redirected.
-    async fn search(&self, kind: Kind, search: Search, caller: &Caller) -> Answer<(Page, usize)> {
-        let missed = if search.event.is_some() { 0 } else { self.remote_sales(caller).sales };
-        if let Some(event_id) = search.event {
-            if let Some(own) = &caller.organiser {
-                self.node.check_event_owner(event_id, own)?;
-            }
-            // Without a local replica, this redirects to a node whose index has the sale.
-            self.node.replica(event_id)?;
-        }
-        let query = Query {
-            kind,
-            event: search.event,
-            partner: search.partner.map(PartnerId),
-            buyer: search.buyer.map(BuyerId),
-            states: parse_states(search.state.as_deref().unwrap_or_default()),
-            from_ms: search.from_ms,
-            to_ms: search.to_ms,
-            limit: search.page_size,
-            page_token: search.page,
-            ..Query::default()
-        };
-        Ok((self.query_as(caller, query).await?, missed))
-    }
-
     async fn query_index(&self, query: Query) -> Result<Page, Problem> {
         self.index()?.search(query).await.map_err(query_problem)
     }
 
     pub fn index(&self) -> Result<&Index, Problem> {
-        self.node.parts.index.as_ref().ok_or_else(|| {
-            Problem::new(Reason::IndexOff, "search is disabled on this node (index.enabled is false). Use another node")
-        })
+        let index = self.node.parts.index.as_ref();
+        index.ok_or_else(|| Problem::new(Reason::IndexOff, "search is disabled. An operator must set index.enabled"))
     }
 }
 
-fn by_id(kind: Kind, id: u128) -> Query {
-    Query { kind, id: Some(id), limit: 1, ..Query::default() }
+impl Searched {
+    /// Returns the oldest row. Only indexes that cover all events can say that there is none.
+    fn into_first(self) -> Result<Option<Hit>, Problem> {
+        let Searched { pages, lagging, missing } = self;
+        let first = pages.into_iter().flat_map(|it| it.rows).min_by(|a, b| a.0.cmp(&b.0));
+        if first.is_none() && !missing.is_empty() {
+            return Err(missing.to_problem());
+        }
+        if first.is_none() && lagging > 0 {
+            let reason = format!("not found, but the index is behind for {lagging} or more events. Try again shortly");
+            return Err(Problem::new(Reason::NotReady, reason));
+        }
+        Ok(first.map(|(_, hit)| hit))
+    }
 }
 
 pub fn query_problem(error: QueryError) -> Problem {
@@ -166,49 +282,8 @@ pub fn query_problem(error: QueryError) -> Problem {
     Problem::new(reason, error.to_string())
 }
 
-/// The sales that are indexed only on other nodes.
-#[derive(Default)]
-struct RemoteSales {
-    sales: usize,
-    /// One node from each of their groups.
-    nodes: BTreeSet<NodeId>,
-}
-
-fn remote_sales(map: &Map, here: NodeId, organiser: Option<&str>) -> RemoteSales {
-    let mut remote = RemoteSales::default();
-    if map.groups.values().all(|it| it.replicas.contains(&here)) {
-        return remote;
-    }
-    for sale in map.sales.values() {
-        // A sale whose ID has only been reserved has no orders.
-        if let Some(group) = map.groups.get(&sale.group)
-            && organiser.is_none_or(|own| own == sale.organiser)
-            && sale.state != SaleState::Reserved
-            && !group.replicas.contains(&here)
-        {
-            remote.sales += 1;
-            remote.nodes.extend(group.replicas.first());
-        }
-    }
-    remote
-}
-
-/// Returns the error for an ID that was not found. Only an index that covers all events can say that it does not exist.
-fn not_found(unknown: Reason, page: &Page, remote: &RemoteSales) -> Problem {
-    let missing = page.sales_missing;
-    if missing > 0 {
-        let reason =
-            format!("not found, but this node's index is behind for {missing} or more events. Try again shortly");
-        return Problem::new(Reason::NotReady, reason);
-    }
-    let RemoteSales { sales, nodes } = remote;
-    if *sales > 0 {
-        let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        let reason =
-            format!("not found in this node's index, but {sales} events are on other nodes. Search those nodes too");
-        return Problem::new(Reason::NotReady, reason).with("nodes", nodes.join(", "));
-    }
-    Problem::new(unknown, "not found in this node's index")
+fn not_found(unknown: Reason) -> Problem {
+    Problem::new(unknown, "not found in any event")
 }
 
 /// Parses a state filter, where an empty result means no filter. A hold shares its index row with the order that it
@@ -272,62 +347,18 @@ fn hold_row(row: &Row) -> HoldRow {
 
 #[cfg(test)]
 mod tests {
-    use onsale_map::{Placement, SaleEntry};
-
     use super::*;
 
     #[test]
     fn incomplete_index_reports_unavailable_instead_of_not_found() {
-        let mut page = Page::default();
-        let mut remote = RemoteSales::default();
-        let complete = not_found(Reason::UnknownOrder, &page, &remote);
-        assert_eq!(complete.status, 404);
-        remote.sales = 3;
-        remote.nodes = BTreeSet::from([4, 5]);
-        let partial = not_found(Reason::UnknownOrder, &page, &remote);
-        assert_eq!(partial.status, 503);
-        assert_eq!(&*partial.in_the_way["nodes"], "4, 5");
-        assert!(partial.to_string().contains("3 events are on other nodes"));
-        page.sales_missing = 2;
-        let lagging = not_found(Reason::UnknownOrder, &page, &remote);
+        let first = |lagging, missing| Searched { pages: Vec::new(), lagging, missing }.into_first().err();
+        assert!(first(0, Missing::default()).is_none());
+        let lagging = first(2, Missing::default()).unwrap();
         assert_eq!(lagging.status, 503);
         assert!(lagging.to_string().contains("2 or more events"), "{lagging}");
-    }
-
-    #[test]
-    fn sales_without_a_local_replica_are_remote() {
-        let group = |replicas: &[NodeId]| Placement { replicas: replicas.to_vec(), epoch: 1 };
-        let sale = |sale_id, group, state| SaleEntry {
-            sale_id,
-            group,
-            name: String::new(),
-            venue: String::new(),
-            organiser: String::new(),
-            starts_at_ms: 0,
-            details: Default::default(),
-            test_mode: false,
-            state,
-        };
-        let mut map = Map::default();
-        map.groups.insert(1, group(&[1, 2, 3]));
-        map.groups.insert(2, group(&[4, 5, 2]));
-        for (sale_id, group, state) in [
-            (10, 1, SaleState::Opened),
-            (11, 2, SaleState::Opened),
-            (12, 2, SaleState::Closed),
-            (13, 2, SaleState::Reserved),
-        ] {
-            map.sales.insert(sale_id, sale(sale_id, group, state));
-        }
-        let remote_for = |node| {
-            let RemoteSales { sales, nodes } = remote_sales(&map, node, None);
-            (sales, Vec::from_iter(nodes))
-        };
-        // Each pair is the number of remote sales and the nodes to ask. Node 1 lacks group 2, so it misses sales 11 and
-        // 12. Sale 13 is only reserved, and does not count. Node 2 is in both groups.
-        assert_eq!(remote_for(1), (2, vec![4]));
-        assert_eq!(remote_for(2), (0, vec![]));
-        assert_eq!(remote_for(4), (1, vec![1]));
-        assert_eq!(remote_sales(&map, 1, Some("Circus")).sales, 0);
+        let mut missing = Missing::default();
+        missing.events.insert(SaleId(7));
+        missing.groups.insert(2);
+        assert_eq!(first(0, missing).unwrap().status, 503);
     }
 }

@@ -1,5 +1,7 @@
 //! Lists membership plans, and lists, exports and changes their cards. A plan is an event whose tickets are the cards.
 
+use std::collections::BTreeSet;
+
 use futures::future::BoxFuture;
 use onsale_admin::refusals::internal;
 use onsale_admin::routes::{Call, Routes};
@@ -17,12 +19,12 @@ use onsale_api::table::{Cell, Column, Kind, Provenance};
 use onsale_api::text::id_text;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_domain::promotions::memberships::{Card, CardChange, CardSelection, MembershipChange};
-use onsale_engine::customers::events_by_organiser;
-use onsale_engine::privacy::Decryptor;
+use onsale_engine::privacy::{Decryptor, PersonSearch};
 use onsale_reports::export::Export;
 use onsale_tickets::TicketId;
 use onsale_units::message;
@@ -31,9 +33,17 @@ use onsale_units::text::fold;
 use crate::CustomerAdmin;
 use crate::directory::{Loaded, unavailable};
 
-const ORDERS_PER_READ: u32 = 500;
+const ORDERS_PER_READ: usize = 500;
 const CARDS_PER_COMMAND: usize = 1_000;
-const PAGE_SIZE: usize = 50;
+const PAGE: Limits = Limits { rows: 50, decrypted: 2_000 };
+const EXPORT: Limits = Limits { rows: usize::MAX, decrypted: usize::MAX };
+
+/// The numbers of cards after which a list ends.
+#[derive(Clone, Copy)]
+struct Limits {
+    rows: usize,
+    decrypted: usize,
+}
 
 pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
     routes.add(CustomerAdmin::list_membership_plans);
@@ -45,9 +55,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
 impl CustomerAdmin {
     async fn list_membership_plans(&self, call: &Call, _: ListMembershipPlans) -> Answer<MembershipPlans> {
         let mut plans = Vec::new();
-        let (client, mut organisers) = (self.customer_client()?, events_by_organiser(&self.node.map()));
-        organisers.retain(|name, _| call.caller.can_access(name));
-        for organiser in organisers.into_keys() {
+        let client = self.customer_client()?;
+        for organiser in self.organisers_with_events(&call.caller) {
             let ids = client.plans(&organiser).await.map_err(unavailable)?;
             let no_cards =
                 Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
@@ -120,12 +129,12 @@ impl CustomerAdmin {
     }
 
     async fn list_members(&self, _: &Call, ListMembers { event_id, query }: ListMembers) -> Answer<MemberList> {
-        self.matching_members(event_id, query, PAGE_SIZE).await
+        self.matching_members(event_id, query, PAGE).await
     }
 
     /// Returns the cards as CSV, which the import reads again.
     async fn export_members(&self, _: &Call, ExportMembers { event_id, query }: ExportMembers) -> Answer<Reply> {
-        let list = self.matching_members(event_id, query, usize::MAX).await?;
+        let list = self.matching_members(event_id, query, EXPORT).await?;
         let write = move || {
             let names =
                 ["name", "email", "phone", "member_number", "onsale_card", "valid_from", "valid_until", "status"];
@@ -140,39 +149,65 @@ impl CustomerAdmin {
     }
 
     /// Returns the newest cards first. A page ends with a whole order.
-    async fn matching_members(&self, event_id: SaleId, query: MemberQuery, max: usize) -> Answer<MemberList> {
+    ///
+    /// It takes whole words and numbers from the indexes. Only if they match nobody, it decrypts the members to find
+    /// a part of a word.
+    async fn matching_members(&self, event_id: SaleId, query: MemberQuery, limits: Limits) -> Answer<MemberList> {
         let replica = self.node.fresh_replica(event_id).await?;
         let count = self.node.read(&replica, |sale, _| sale.membership_plan().map_or(0, |_| sale.orders_placed()));
         let mut end = count.await?.min(query.page.unwrap_or(u32::MAX));
-        let (plan, words) =
-            (self.node.event_entry(event_id)?.name, Vec::from_iter(query.q.split_whitespace().take(8).map(fold)));
-        let (decryptor, mut members) = (self.node.decryptor(event_id), Vec::new());
-        while end > 0 && members.len() < max {
-            let indexes = end.saturating_sub(ORDERS_PER_READ)..end;
+        let (text, mut exact) = (query.q.trim().to_owned(), BTreeSet::new());
+        let mut parts = Vec::from_iter(text.split_whitespace().take(8).map(fold));
+        if !text.is_empty() && end > 0 {
+            let master = self.node.event_master_key(&replica).await?;
+            let person = master.map(|it| PersonSearch::new(it, event_id, &text));
+            let find = move |sale: &Sale, now_ms| exact_cards(sale, event_id, &text, person.as_ref(), now_ms);
+            exact = self.node.read(&replica, find).await?;
+        }
+        if !exact.is_empty() {
+            parts.clear();
+        }
+        let exact_orders = BTreeSet::from_iter(exact.iter().map(|it| it.order));
+        let orders_below = |end: u32| {
+            if exact_orders.is_empty() {
+                Vec::from_iter((0..end).rev().take(ORDERS_PER_READ))
+            } else {
+                Vec::from_iter(exact_orders.range(..end).rev().take(ORDERS_PER_READ).copied())
+            }
+        };
+        let plan = self.node.event_entry(event_id)?.name;
+        let (decryptor, mut members, mut decrypted) = (self.node.decryptor(event_id), Vec::new(), 0);
+        let mut orders = orders_below(end);
+        while !orders.is_empty() && members.len() < limits.rows && decrypted < limits.decrypted {
             let page = self.node.read(&replica, move |sale, now_ms| {
-                Vec::from_iter(indexes.rev().map(|index| cards_in(sale, index, now_ms)))
+                Vec::from_iter(orders.into_iter().map(|index| (index, cards_in(sale, index, now_ms))))
             });
-            for order in page.await? {
-                if members.len() >= max {
+            for (index, order) in page.await? {
+                if members.len() >= limits.rows {
                     break;
                 }
-                end -= 1;
-                let (number, cards) = order.unwrap_or_default();
-                for card in cards.iter().filter(|card| query.status.as_ref().is_none_or(|it| it == card.status.name()))
-                {
+                end = index;
+                let (number, mut cards) = order.unwrap_or_default();
+                cards.retain(|card| {
+                    (exact.is_empty() || exact.contains(&card.number))
+                        && query.status.as_ref().is_none_or(|it| it == card.status.name())
+                });
+                decrypted += cards.len();
+                for card in &cards {
                     let row =
                         MemberCard { member_number: number.clone(), ..describe(event_id, &plan, card, &decryptor)? };
                     let texts = [&row.name, &row.email, &row.phone, &row.card, &number];
-                    if words.iter().all(|word| texts.iter().any(|text| fold(text).contains(word))) {
+                    if parts.iter().all(|part| texts.iter().any(|text| fold(text).contains(part))) {
                         members.push(row);
                     }
                 }
             }
+            orders = orders_below(end);
         }
         if !members.is_empty() {
             self.node.audit_read(event_id, DisclosureKind::List).await?;
         }
-        Ok(MemberList { members, next_page: (end > 0).then_some(end) })
+        Ok(MemberList { members, next_page: (!orders.is_empty()).then_some(end) })
     }
 
     pub fn member_card(&self, plan: SaleId, card: &Card) -> Result<MemberCard, Problem> {
@@ -194,6 +229,35 @@ impl CustomerAdmin {
         rows.sort_by(|a, b| b.valid_until.cmp(&a.valid_until));
         Ok(rows)
     }
+}
+
+/// Returns the cards that have this card number or member number, or whose person matches. Returns none for a name
+/// that is too common for the index.
+fn exact_cards(
+    sale: &Sale,
+    event_id: SaleId,
+    text: &str,
+    person: Option<&PersonSearch>,
+    now_ms: u64,
+) -> BTreeSet<TicketNumber> {
+    let cards_of = |index: u32| cards_in(sale, index, now_ms).unwrap_or_default().1;
+    let mut found = BTreeSet::new();
+    if let Some(person) = person {
+        let Some(orders) = person.candidate_orders(sale) else { return found };
+        let is_theirs = |card: &Card| card.contact.iter().chain(&card.holder).any(|it| person.matches(it));
+        found.extend(orders.into_iter().flat_map(cards_of).filter(is_theirs).map(|card| card.number));
+    }
+    if let Some(number) = TicketId::find(sale, event_id, text) {
+        found.extend(cards_of(number.order).iter().map(|card| card.number).filter(|it| *it == number));
+    }
+    // Member numbers have no index, but are not encrypted either.
+    if text.contains(char::is_numeric) && !text.contains(['@', ' ']) {
+        let numbered = sale.orders().filter(|it| it.payment.as_bytes().eq_ignore_ascii_case(text.as_bytes()));
+        let imported = numbered.filter(|it| sale.is_imported(it.id));
+        let orders = imported.filter_map(|it| sale.printed_number(it.id)?.checked_sub(1));
+        found.extend(orders.flat_map(cards_of).map(|card| card.number));
+    }
+    found
 }
 
 /// Returns an order's imported member number, and its cards.

@@ -2,28 +2,55 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::Answer;
+use onsale_api::call::{Answer, Caller};
 use onsale_api::customers::{CustomerList, CustomerQuery};
 use onsale_api::operations::customers::directory::SearchCustomers;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_core::ids::{OrderId, SaleId};
-use onsale_domain::customers::{Customer, Lookup, Selection, Viewer};
+use onsale_domain::customers::{Customer, Key, Lookup, Selection, Viewer};
 use onsale_domain::orders::vault::DisclosureKind;
-use onsale_engine::customers::{CONCURRENT_CALLS, events_by_organiser, run_all};
+use onsale_engine::customers::run_all;
+use onsale_engine::query::{Freshness, Gathered, Query, Share, wire};
+use serde::{Deserialize, Serialize};
 
 use crate::CustomerAdmin;
 use crate::directory::{HISTORY_MAX, summary, unavailable};
 
 const PAGE_SIZE: usize = 25;
+/// Merged keys share a row, so a full page may need more of them.
+const KEYS_WANTED: usize = 2 * PAGE_SIZE;
+/// The refresh before the search and the reads after it may each wait as long for a group that is down.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(8);
 /// The contacts of an address from which a row takes its details.
 const SUMMARY_CONTACTS: u32 = 2;
 
 pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
     routes.add(CustomerAdmin::search_customers);
+    routes.add_query(CustomerAdmin::find_keys);
+}
+
+/// Asks for the customer keys of the matching contacts, by event.
+#[derive(Serialize, Deserialize)]
+struct FindKeys {
+    organiser: String,
+    #[serde(with = "wire::stored")]
+    selection: Selection,
+    #[serde(with = "wire::stored")]
+    viewer: Option<Viewer>,
+}
+
+impl Query for FindKeys {
+    const NAME: &'static str = "customers.find_keys";
+    type Part = Vec<(u64, Vec<Key>)>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
 }
 
 struct Matches {
@@ -39,24 +66,23 @@ impl CustomerAdmin {
         let selection = selection_of(&query)?;
         let from = query.page.as_deref().map_or(Ok(u64::MAX), str::parse);
         let from = from.map_err(|_| Problem::bad_request("page: must be the next_page of an earlier response"))?;
-        let mut organisers = events_by_organiser(&self.node.map());
+        let mut organisers = self.organisers_with_events(caller);
         // A subscriber may outlive all of the organiser's events.
-        for name in self.node.organisers_visible_to(caller) {
-            organisers.entry(name).or_default();
-        }
-        organisers.retain(|name, events| {
-            events.retain(|event| query.event.is_none_or(|it| it == event.0));
-            caller.can_access(name)
-                && query.organiser.as_ref().is_none_or(|it| it == name)
-                && (query.event.is_none() || !events.is_empty())
+        organisers.extend(self.node.organisers_visible_to(caller));
+        let owner = query.event.and_then(|id| self.node.event_entry(SaleId(id)).ok()).map(|it| it.organiser);
+        organisers.retain(|name| {
+            query.organiser.as_ref().is_none_or(|it| it == name)
+                && (query.event.is_none() || owner.as_ref() == Some(name))
         });
-        let searches = Vec::from_iter(organisers.iter().map(|(name, events)| {
-            self.matching_customers(name, events, selection.as_ref(), &query, from, viewer).boxed()
-        }));
+        let searches = Vec::from_iter(
+            organisers
+                .iter()
+                .map(|name| self.matching_customers(name, selection.as_ref(), &query, from, viewer).boxed()),
+        );
         let results = run_all(searches).await;
 
         let (mut all, mut total, mut is_complete) = (Vec::new(), 0, true);
-        for (name, matches) in organisers.keys().zip(results) {
+        for (name, matches) in organisers.iter().zip(results) {
             let matches = matches?;
             total += matches.total;
             is_complete &= matches.is_complete;
@@ -91,10 +117,35 @@ impl CustomerAdmin {
         })
     }
 
+    /// Returns the organisers that have an event, as far as the caller may see them.
+    pub(crate) fn organisers_with_events(&self, caller: &Caller) -> BTreeSet<String> {
+        let index = self.node.event_index();
+        index.organisers().filter(|name| caller.can_access(name)).map(str::to_owned).collect()
+    }
+
+    /// Searches a group's events from the newest on, until it has enough keys.
+    async fn find_keys(&self, query: &FindKeys, share: &Share) -> Answer<Vec<(u64, Vec<Key>)>> {
+        let (client, mut all, mut found) = (self.customer_client()?, BTreeSet::new(), Vec::new());
+        for replica in share.events.iter().rev() {
+            let read = client.read_replica(&query.organiser, replica, query.selection.clone(), query.viewer);
+            let Ok(contacts) = read.await else {
+                share.skip(replica.id());
+                continue;
+            };
+            let keys = Vec::from_iter(contacts.into_iter().map(|it| it.key).filter(|key| all.insert(*key)));
+            if !keys.is_empty() {
+                found.push((replica.id().0, keys));
+            }
+            if all.len() > KEYS_WANTED {
+                break;
+            }
+        }
+        Ok(found)
+    }
+
     async fn matching_customers(
         &self,
         organiser: &str,
-        events: &[SaleId],
         selection: Option<&Selection>,
         query: &CustomerQuery,
         from: u64,
@@ -117,23 +168,20 @@ impl CustomerAdmin {
             lookup = Lookup::Filtered { from, count, segment: segments.pop(), only_subscribed: query.subscribed };
         }
         if let Some(selection) = selection {
-            let (mut events, mut exact) = (events, BTreeSet::new());
+            let (mut events, mut exact) = (Vec::from_iter(query.event.map(SaleId)), BTreeSet::new());
             if let Selection::Words { text } = selection {
                 exact = client.exact_keys(organiser, text);
-                if onsale_units::email::address(text).is_some() {
-                    events = &[];
+                if onsale_units::email::address(text).is_none() {
+                    events = client.events_with_contacts(organiser).await.map_err(unavailable)?;
                 }
             }
+            let search = FindKeys { organiser: organiser.to_owned(), selection: selection.clone(), viewer };
+            let Gathered { parts, missing } = self.node.queries().within(SEARCH_TIMEOUT).ask(search, events).await?;
+            is_complete &= missing.is_empty();
             let mut keys = BTreeSet::new();
-            for chunk in events.rchunks(CONCURRENT_CALLS) {
-                let reads =
-                    Vec::from_iter(chunk.iter().map(|event| client.read(organiser, *event, selection.clone(), viewer)));
-                for found in run_all(reads).await {
-                    is_complete &= found.is_ok();
-                    keys.extend(found.into_iter().flatten().map(|it| it.key));
-                }
-                // Merged keys share a row, so a full page may need more of them.
-                if keys.len() > 2 * PAGE_SIZE {
+            for (_, found) in BTreeMap::from_iter(parts.into_iter().flatten()).into_iter().rev() {
+                keys.extend(found);
+                if keys.len() > KEYS_WANTED {
                     break;
                 }
             }

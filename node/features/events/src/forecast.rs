@@ -12,7 +12,10 @@ use onsale_auth::secret::random;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::forecast::price::{NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion};
 use onsale_engine::forecast::{PredictionInterval, State};
+use onsale_engine::query::{Gathered, Query, Share};
+use onsale_engine::recommend::Purchases;
 use onsale_prices::{Change, PriceList};
+use serde::{Deserialize, Serialize};
 
 use crate::EventAdmin;
 
@@ -23,6 +26,17 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::propose_prices);
     routes.add(EventAdmin::decide_prices);
     routes.add(EventAdmin::list_recommendations);
+    routes.add_query(EventAdmin::read_purchases);
+}
+
+#[derive(Serialize, Deserialize)]
+struct ReadPurchases {
+    pseudonym_key: [u8; 32],
+}
+
+impl Query for ReadPurchases {
+    const NAME: &'static str = "events.read_purchases";
+    type Part = Purchases;
 }
 
 impl EventAdmin {
@@ -144,18 +158,30 @@ impl EventAdmin {
         Ok(read().await?.map(|(version, _)| version))
     }
 
+    async fn read_purchases(&self, query: &ReadPurchases, share: &Share) -> Answer<Purchases> {
+        let read = Purchases::read(self.box_office.index()?, Some(share.ids()), &query.pseudonym_key).await;
+        Ok(read.map_err(onsale_box_office::search::query_problem)?)
+    }
+
+    async fn gather_purchases(&self, caller: &Caller) -> Result<Purchases, Problem> {
+        let query = ReadPurchases { pseudonym_key: random().map_err(internal)? };
+        let Gathered { parts, missing } = self.node.queries().ask(query, self.node.visible_event_ids(caller)).await?;
+        if parts.is_empty() && !missing.is_empty() {
+            return Err(missing.to_problem());
+        }
+        let mut purchases = Purchases::merge(parts);
+        purchases.sales_missing += missing.events.len();
+        Ok(purchases)
+    }
+
     async fn list_recommendations(
         &self,
         call: &Call,
         ListRecommendations { event_id }: ListRecommendations,
     ) -> Answer<responses::RecommendationList> {
-        // Each node indexes only the sales of which it has a replica, so require one.
-        self.node.replica(event_id)?;
-        let index = self.box_office.index()?;
-        let pseudonym_key = random().map_err(internal)?;
-        let (organiser, events) = (call.caller.tenant(), self.box_office.visible_event_ids(&call.caller));
-        let found = self.recommendations.of(organiser, events, event_id, usize::MAX, index, &pseudonym_key);
-        let found = found.await.map_err(onsale_box_office::search::query_problem)?;
+        self.node.event_entry(event_id)?;
+        let purchases = Box::pin(self.gather_purchases(&call.caller));
+        let found = self.recommendations.of(call.caller.tenant(), event_id, usize::MAX, purchases).await?;
         let map = self.node.map();
         let visible = found.recommendations.iter().filter_map(|item| {
             let event = map.sales.get(&item.event.0)?;

@@ -25,7 +25,7 @@ use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::promotions::shared_codes::offers::CODES_MAX;
 use onsale_engine::shared_codes::allowances;
-use onsale_reports::promo_codes::{COLUMNS, CodeReport};
+use onsale_reports::promo_codes::{COLUMNS, CodeList, CodeReport, CodeUsage};
 use onsale_units::text::{find, fold};
 use onsale_units::{Message, message};
 use tokio::sync::OwnedMutexGuard;
@@ -50,38 +50,44 @@ pub(crate) struct LockedCodes {
 }
 
 impl EventAdmin {
-    /// Reports each code's usage. Tallies the orders and then builds the rows, a page at a time so that selling
-    /// continues.
+    /// Reports each code's usage. It builds the rows in short reads, so that selling continues.
     async fn list_codes(&self, call: &Call, ListCodes { event_id, query }: ListCodes) -> Answer<Reply> {
-        let request = self.node.admit_table(call, query.format)?;
+        let (page, request) = (query.rows()?, self.node.admit_table(call, query.format)?);
         let (replica, event) = self.node.event_facts(event_id).await?;
         let (prices, added) = self.node.read(&replica, read_codes).await??;
-        let mut report = blocking(move || CodeReport::new(prices, &added)).await?;
-        for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
-            let numbers = first..event.orders.min(first + PAGE_SIZE);
-            let tallied = self.node.read(&replica, move |sale, _| {
-                numbers.for_each(|number| report.add_order(sale, number));
-                report
-            });
-            report = tallied.await?;
-        }
+        let list = self.code_list(event_id, prices, added).await?;
+        let usage = self.node.summary(&replica, CodeUsage::default()).await?;
+        let wanted = page.range();
+        let mut report = blocking(move || CodeReport::new(&list, &usage, wanted)).await?;
         let queries;
         (queries, report) = self.node.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
         report.set_allowances(allowances(&**self.node.router(), queries).await);
         let mut rows = Vec::new();
         loop {
-            let page = self.node.read(&replica, move |sale, _| {
+            let read = self.node.read(&replica, move |sale, _| {
                 let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
                 (report, rows)
             });
             let more;
-            (report, more) = page.await?;
+            (report, more) = read.await?;
             if more.is_empty() {
                 let about = self.node.report_header("code-usage", Some(&event));
-                return request.reply(blocking(move || Table::new(about, &COLUMNS, rows)).await?);
+                let table = blocking(move || Table::new(about, &COLUMNS, rows)).await?;
+                return request.reply(page.of_table(table, report.rows_in_all));
             }
             rows.extend(more);
         }
+    }
+
+    /// Returns the sorted codes, which are kept until they change.
+    async fn code_list(&self, event_id: SaleId, prices: Arc<PriceList>, added: AddedCodes) -> Answer<Arc<CodeList>> {
+        let kept = self.node.summaries.get::<CodeList>(event_id);
+        if let Some(list) = kept.filter(|list| list.is_made_from(&prices, &added)) {
+            return Ok(list);
+        }
+        let list = Arc::new(blocking(move || CodeList::new(prices, added)).await?);
+        self.node.summaries.put(event_id, Arc::clone(&list), list.size_bytes());
+        Ok(list)
     }
 
     async fn generate_codes(

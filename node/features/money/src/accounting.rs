@@ -1,35 +1,57 @@
-//! Builds the accounting report. Events that this node does not host are fetched from other nodes, so a report is never
-//! partial.
+//! Builds the accounting report from the events' daily summaries. Its totals are never partial, so it fails if an event
+//! cannot be read.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::Duration;
+use std::collections::BTreeMap;
+use std::ops::Range;
 
+use onsale_actors::SaleHandle;
 use onsale_admin::event_facts::PAGE_SIZE;
-use onsale_admin::refusals::internal;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::accounting::{AccountingBasis, AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::operation::Reply;
-use onsale_api::operations::money::accounting::{GetAccountingReport, GetRevenue, RevenueQuery};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::operations::money::accounting::{GetAccountingReport, GetRevenue};
+use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::query::{Freshness, Query, Share};
 use onsale_engine::timeline::in_any_zone;
 use onsale_map::SaleState;
 use onsale_reports::EventFacts;
 use onsale_reports::accounting::Accounting;
+use onsale_reports::daily::DailySummary;
 use onsale_reports::revenue::{RevenueWalk, overlaps};
+use serde::{Deserialize, Serialize};
 
 use crate::MoneyAdmin;
 
-const REMOTE_TIMEOUT: Duration = Duration::from_secs(20);
+/// The number of events whose days are in memory together.
+const EVENTS_AT_ONCE: usize = 1_000;
 
 pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_accounting_report);
     routes.add(MoneyAdmin::get_revenue);
+    routes.add_query(MoneyAdmin::revenue_in_group);
+}
+
+/// Returns each event's revenue by day.
+#[derive(Serialize, Deserialize)]
+struct ListRevenue {
+    period: LocalPeriod,
+    /// Only the times at which an event was this organiser's.
+    organiser: Option<String>,
+}
+
+impl Query for ListRevenue {
+    const NAME: &'static str = "money.revenue";
+    const EVENTS_PER_CALL: usize = 200;
+    type Part = Vec<(u64, DailyRevenue)>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::PreferLatest
+    }
 }
 
 impl MoneyAdmin {
@@ -39,15 +61,18 @@ impl MoneyAdmin {
         GetAccountingReport { query }: GetAccountingReport,
     ) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
-        let (mut report, events, period) = self.begin_accounting(&call.caller, &query)?;
-        let organiser = call.caller.organiser.as_deref().or(query.organiser.as_deref());
-        for event in events {
-            let revenue = self.fetch_revenue(call, event.event_id, &period, organiser).await;
-            let revenue = revenue.map_err(|mut problem| {
-                problem.detail = problem.detail.prefixed(format_args!("cannot report on {:?}", event.name));
-                problem.with("event_id", event.event_id)
-            })?;
-            report.add(&event, revenue);
+        let (mut report, events, period) = self.begin_accounting(&call.caller, &query).await?;
+        let organiser = call.caller.organiser.as_deref().map(str::to_owned).or(query.organiser);
+        let events = BTreeMap::from_iter(events.into_iter().map(|event| (event.event_id, event)));
+        let ids = Vec::from_iter(events.keys().copied());
+        for chunk in ids.chunks(EVENTS_AT_ONCE) {
+            let revenue = ListRevenue { period: period.clone(), organiser: organiser.clone() };
+            let parts = self.node.queries().ask_whole(revenue, chunk.to_vec()).await?;
+            for (event_id, revenue) in parts.into_iter().flatten() {
+                if let Some(event) = events.get(&SaleId(event_id)) {
+                    report.add(event, revenue);
+                }
+            }
         }
         request.reply(report.into_table())
     }
@@ -56,37 +81,23 @@ impl MoneyAdmin {
         let organiser = call.caller.organiser.as_deref().or(query.organiser.as_deref());
         let period = LocalPeriod { from: query.from, until: query.until };
         let _permit = self.node.report_permit(&call.caller)?;
-        self.daily_revenue(event_id, &period, organiser).await
+        self.daily_revenue(&self.node.replica(event_id)?, &period, organiser).await
     }
 
-    async fn fetch_revenue(
-        &self,
-        call: &Call,
-        event_id: SaleId,
-        period: &LocalPeriod,
-        organiser: Option<&str>,
-    ) -> Result<DailyRevenue, Problem> {
-        let (node, address) = match self.daily_revenue(event_id, period, organiser).await {
-            Ok(revenue) => return Ok(revenue),
-            Err(Refusal::Problem(problem)) => return Err(problem),
-            Err(Refusal::Elsewhere { node, address }) => (node, address),
-        };
-        let query = RevenueQuery {
-            from: period.from.clone(),
-            until: period.until.clone(),
-            organiser: organiser.map(str::to_owned),
-        };
-        let query = serde_urlencoded::to_string(query).map_err(internal)?;
-        let path = format!("/v1/events/{event_id}/revenue?{query}");
-        let forward = &self.node.parts.forward;
-        let revenue = forward.get_json(&address, &path, call.credentials.clone(), REMOTE_TIMEOUT).await;
-        revenue.ok_or_else(|| {
-            Problem::new(Reason::NodeUnreachable, format!("node {node} did not return its revenue. Try again shortly"))
-        })
+    async fn revenue_in_group(&self, query: &ListRevenue, share: &Share) -> Answer<Vec<(u64, DailyRevenue)>> {
+        let mut all = Vec::new();
+        for replica in &share.events {
+            match self.daily_revenue(replica, &query.period, query.organiser.as_deref()).await {
+                Ok(revenue) => all.push((replica.id().0, revenue)),
+                Err(Refusal::Problem(problem)) => return Err(problem.with("event_id", replica.id()).into()),
+                Err(elsewhere) => return Err(elsewhere),
+            }
+        }
+        Ok(all)
     }
 
     /// Returns the empty report, its events, and the period to read of each.
-    fn begin_accounting(
+    async fn begin_accounting(
         &self,
         caller: &Caller,
         query: &AccountingQuery,
@@ -101,13 +112,11 @@ impl MoneyAdmin {
             }
         }
         let organiser = own.or(query.organiser.as_deref());
-        let mut entries = {
-            let index = self.node.event_index();
-            index.newest_first(match &selected {
-                Some(ids) => Vec::from_iter(ids.iter().copied()),
-                None => index.during(organiser, period_ms),
-            })
+        let ids = match &selected {
+            Some(ids) => Vec::from_iter(ids.iter().copied()),
+            None => self.node.queries().active_events(organiser, period_ms, None).await,
         };
+        let mut entries = self.node.event_index().newest_first(ids);
         if selected.is_some()
             && let Some(entry) = entries.iter().find(|it| it.test_mode != query.test_mode)
         {
@@ -153,34 +162,40 @@ impl MoneyAdmin {
         Ok((report, events, period))
     }
 
-    /// Sums an event's revenue by day, a page at a time. With an `organiser`, it counts only the times at which
-    /// the event was theirs.
+    /// Returns an event's revenue by day. With an `organiser`, it counts only the times at which the event was theirs.
     async fn daily_revenue(
         &self,
-        event_id: SaleId,
+        replica: &SaleHandle,
         period: &LocalPeriod,
         organiser: Option<&str>,
     ) -> Answer<DailyRevenue> {
-        let replica = self.node.replica(event_id)?;
-        let parts = self.node.period_parts(&self.node.event_entry(event_id)?, period, organiser)?;
-        let mut walk = RevenueWalk::of_parts(parts.clone());
-        loop {
-            // For an archived event, `if_archived` runs before `step`. It returns `Some(None)` to skip an event that
-            // had no revenue in the period. Otherwise `step` reads the whole event as one page.
-            let page_size = Arc::new(AtomicU32::new(PAGE_SIZE));
-            let (archived_size, parts) = (Arc::clone(&page_size), parts.clone());
-            let if_archived = move |summary: &ArchiveSummary| {
-                archived_size.store(u32::MAX, Ordering::Relaxed);
-                let is_active = parts.iter().any(|(part, _)| overlaps(part, &summary.revenue_period_ms));
-                (!is_active).then_some(None)
+        let parts = self.node.period_parts(&self.node.event_entry(replica.id())?, period, organiser)?;
+        if replica.is_archived() {
+            let wanted = parts.clone();
+            let had_revenue = move |summary: &ArchiveSummary| {
+                Some(wanted.iter().any(|(part, _)| overlaps(part, &summary.revenue_period_ms)))
             };
-            let step = move |sale: &Sale, _: u64| Some((walk.step(sale, page_size.load(Ordering::Relaxed)), walk));
-            let read = replica.read_or_cached(step, if_archived).await;
-            match read.map_err(|failure| self.node.read_failed(failure))? {
-                Some((is_complete, walk)) if is_complete => return Ok(walk.finish()),
-                Some((_, unfinished)) => walk = unfinished,
-                None => return Ok(DailyRevenue::default()),
+            let is_active = replica.read_or_cached(|_: &Sale, _| true, had_revenue).await;
+            if !is_active.map_err(|failure| self.node.read_failed(failure))? {
+                return Ok(DailyRevenue::default());
             }
         }
+        let summary = self.node.summary(replica, DailySummary::new(self.node.zone(replica.id()))).await?;
+        match summary.revenue(&parts) {
+            Some(revenue) => Ok(revenue),
+            None => self.walk_revenue(replica, parts).await,
+        }
+    }
+
+    /// Sums the orders and postings themselves, a page at a time.
+    async fn walk_revenue(&self, replica: &SaleHandle, parts: Vec<(Range<u64>, Zone)>) -> Answer<DailyRevenue> {
+        let (mut walk, mut is_complete) = (RevenueWalk::of_parts(parts), false);
+        while !is_complete {
+            // Each read loads an archived event again, so one read takes all of it.
+            let size = if replica.is_archived() { u32::MAX } else { PAGE_SIZE };
+            let step = move |sale: &Sale| (walk.step(sale, size), walk);
+            (is_complete, walk) = replica.peek(step).await.map_err(|failure| self.node.read_failed(failure))?;
+        }
+        Ok(walk.finish())
     }
 }

@@ -18,7 +18,6 @@ use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_core::orders::{ChargeName, Money, Payment};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::ShortString;
-use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::event::queries::EventQuery as _;
 use onsale_domain::orders::vault::{Envelope, Tags};
@@ -26,19 +25,18 @@ use onsale_domain::payments::slow::transfer::Transfer;
 use onsale_domain::reconciliation::bank::{
     Booking, CHANGED, EventOrder, Excerpt, GetTransfers, ReadBook, Share, Texts,
 };
-use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::events_by_organiser;
 use onsale_statements::transfers::book::{Draft, Transfers};
 use onsale_units::Message;
 use tokio::time::{Instant, sleep};
+
+use crate::recent_transfers::ListRecentTransfers;
 
 const ATTEMPTS: u32 = 10;
 const BOOKINGS_PER_COMMAND: usize = 200;
 const ITEMS_PER_QUERY: usize = 5_000;
 const CALLS_AT_ONCE: usize = 32;
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(10);
-/// An archived event is loaded to look for references until this long after its start.
-const LATE_MONEY_MS: i64 = 90 * 86_400_000;
 
 /// Changes a draft, and returns the numbers of the bookings that the caller wants to see.
 pub(crate) type Edit = Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, Message> + Send + Sync>;
@@ -125,30 +123,12 @@ impl<'a> Book<'a> {
     }
 
     /// Returns the transfers of the organiser's events other than `known`, and the events that did not answer.
-    pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<SaleId>) {
+    pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> Answer<(Transfers, Vec<SaleId>)> {
         let mut events = events_by_organiser(&self.node.map()).remove(&self.organiser).unwrap_or_default();
         events.retain(|it| self.is_stored && Some(*it) != known);
-        let reads = Vec::from_iter(events.iter().map(|it| self.recent_transfers(*it).boxed()));
-        let results: Vec<_> = stream::iter(reads).buffered(CALLS_AT_ONCE).collect().await;
-        let (mut all, mut unread) = (Transfers::new(), Vec::new());
-        for (event, result) in events.into_iter().zip(results) {
-            match result {
-                Ok(transfers) => all.extend(transfers),
-                Err(_) => unread.push(event),
-            }
-        }
-        (all, unread)
-    }
-
-    /// Skips an event that is old and archived.
-    async fn recent_transfers(&self, event: SaleId) -> Answer<Transfers> {
-        if self.node.event_entry(event)?.starts_at_ms < self.node.now_ms() as i64 - LATE_MONEY_MS
-            && let Ok(replica) = self.node.replica(event)
-            && let Ok(true) = replica.read_or_cached(|_: &Sale, _| false, |_: &ArchiveSummary| Some(true)).await
-        {
-            return Ok(Transfers::new());
-        }
-        self.transfers_in(event).await
+        let gathered = self.node.queries().ask(ListRecentTransfers {}, events).await?;
+        let transfers = gathered.parts.into_iter().flat_map(|part| part.0);
+        Ok((transfers.collect(), gathered.missing.events.into_iter().collect()))
     }
 
     /// Leaves out the orders that are not the organiser's.

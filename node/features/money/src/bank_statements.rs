@@ -67,7 +67,7 @@ async fn add_to_book(
     file: bytes::Bytes,
 ) -> Answer<StatementResult> {
     book.is_dry_run = options.dry_run;
-    let (mut transfers, unread_events) = book.other_transfers(event).await;
+    let (mut transfers, unread_events) = book.other_transfers(event).await?;
     if let Some(event) = event {
         transfers.extend(book.transfers_in(event).await?);
     }

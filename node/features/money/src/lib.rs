@@ -16,6 +16,7 @@ pub mod payment_list;
 pub mod payment_outcome;
 mod payments;
 mod promotion;
+mod recent_transfers;
 mod referrals;
 pub mod refunds;
 mod reports;
@@ -64,6 +65,7 @@ pub fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     payment_accounts::events::routes(routes);
     payments::routes(routes);
     promotion::routes(routes);
+    recent_transfers::routes(routes);
     referrals::routes(routes);
     refunds::counter::routes(routes);
     refunds::notes::routes(routes);

@@ -65,18 +65,18 @@ impl MoneyAdmin {
         let mut account = validate(node, &name, form, &call.caller).await?;
         let old = node.map().payment_accounts.get(&account.name).cloned();
         if old.as_ref().is_some_and(|old| merchant(old) != merchant(&account)) {
-            let usage = self.account_usage(call, &account).await?;
+            let usage = self.account_usage(&account).await?;
             if usage.paid_orders > 0 || usage.unfinished_payments > 0 || !usage.unavailable_events.is_empty() {
                 return Err(conflict(message!("accounts.merchant")));
             }
         }
         if let Some(old) = old.as_ref().filter(|it| it.kind == "stripe") {
-            Box::pin(self.check_stripe_key(call, old, &account)).await?;
+            Box::pin(self.check_stripe_key(old, &account)).await?;
         }
         let changes_fee = old.is_some_and(|old| fee(&old) != fee(&account));
         if changes_fee {
             // Only the events remember former fees. Each records the current one when it reports its usage.
-            let usage = self.account_usage(call, &account).await?;
+            let usage = self.account_usage(&account).await?;
             if let Some(event_id) = usage.unavailable_events.first() {
                 let reason =
                     format!("the fee cannot change while event {event_id} is unavailable. Try again when it is back");
@@ -87,13 +87,13 @@ impl MoneyAdmin {
         store(node, &account).await?;
         if changes_fee {
             // An event that misses this records the new fee within a second of its next payment, and corrects its ledger.
-            let _usage = self.account_usage(call, &account).await;
+            let _usage = self.account_usage(&account).await;
         }
         Ok(show(node, &account))
     }
 
     /// Refuses a new key with which Stripe knows none of the account's charges. The key alone says who is paid.
-    async fn check_stripe_key(&self, call: &Call, old: &PutPaymentAccount, new: &PutPaymentAccount) -> Answer<()> {
+    async fn check_stripe_key(&self, old: &PutPaymentAccount, new: &PutPaymentAccount) -> Answer<()> {
         /// One charge may be unknown because it was made with an earlier key in Stripe's test mode.
         const CHARGES_MAX: usize = 5;
 
@@ -104,7 +104,7 @@ impl MoneyAdmin {
         if old_key == new_key || old_key.is_some_and(|it| it.contains("_test_")) {
             return Ok(());
         }
-        let (usages, unavailable) = self.usage_by_event(call, new).await?;
+        let (usages, unavailable) = self.usage_by_event(new).await?;
         let charges = Vec::from_iter(usages.into_iter().filter_map(|it| it.latest_charge).take(CHARGES_MAX));
         if charges.is_empty() {
             return match unavailable.first() {
@@ -171,7 +171,7 @@ impl MoneyAdmin {
             (account.is_active, account.revision) = (false, account.revision + 1);
             store(node, &account).await?;
         }
-        let mut removal = self.account_usage(call, &account).await?;
+        let mut removal = self.account_usage(&account).await?;
         let is_unused = removal.paid_orders == 0 && removal.unavailable_events.is_empty();
         let is_needed = removal.unfinished_payments > 0 || !(is_unused || query.force);
         removal.is_last_account =

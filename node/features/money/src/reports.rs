@@ -1,5 +1,8 @@
-//! Builds reports from this node's replicas. Orders are read a page at a time, so that selling continues in between.
+//! Builds the reports about one event. Orders are read a page at a time, so that selling continues in between.
 
+use std::collections::BTreeMap;
+
+use futures::FutureExt as _;
 use onsale_actors::SaleHandle;
 use onsale_admin::event_facts::PAGE_SIZE;
 use onsale_admin::routes::{Call, Routes};
@@ -13,12 +16,15 @@ use onsale_api::responses::SeatSales;
 use onsale_api::table::{Cell, Column, Kind, Row, Table};
 use onsale_core::ids::SaleId;
 use onsale_core::order::OrderState;
+use onsale_engine::query::{Freshness, Query, Share};
 use onsale_map::SaleEntry;
-use onsale_reports::tallies::{self, Tally};
+use onsale_reports::tallies::{self, Tally, WeeklySales};
 use onsale_reports::{EventFacts, OrderFacts, section_counts};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::MoneyAdmin;
+use crate::till::events::read_share;
 
 const DEFAULT_COMPARED_EVENTS: usize = 3;
 const SEAT_RUNS_MAX: usize = 250_000;
@@ -38,6 +44,27 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_event_report);
     routes.add(MoneyAdmin::get_entry_report);
     routes.add(MoneyAdmin::get_seat_sales);
+    routes.add_query(MoneyAdmin::pace_in_group);
+}
+
+/// Returns the weekly sales of the events with which the pace report compares an event.
+#[derive(Serialize, Deserialize)]
+struct ListPace {}
+
+#[derive(Serialize, Deserialize)]
+struct EventPace {
+    event_id: u64,
+    sellable: u32,
+    weeks: WeeklySales,
+}
+
+impl Query for ListPace {
+    const NAME: &'static str = "money.pace";
+    type Part = Vec<EventPace>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::PreferLatest
+    }
 }
 
 impl MoneyAdmin {
@@ -78,7 +105,7 @@ impl MoneyAdmin {
                 Box::new(tallies::Sections::new(self.node.read(&replica, |sale, _| section_counts(sale)).await?))
             }
             Report::Prices => Box::<tallies::Prices>::default(),
-            Report::Pace => Box::<tallies::WeeklySales>::default(),
+            Report::Pace => Box::<WeeklySales>::default(),
             Report::Funnel => Box::<tallies::Funnel>::default(),
             Report::Heat => Box::<tallies::HeatMap>::default(),
             Report::Refunds => Box::<tallies::Refunds>::default(),
@@ -92,14 +119,30 @@ impl MoneyAdmin {
             Report::Pace => self.comparison_events(caller, event_id, query.compared()?)?,
             _ => Vec::new(),
         };
-        let mut rows = self.tally(&replica, &event, tally.as_mut()).await?;
-        for other in others {
-            match self.node.local_event_facts(other).await? {
-                Some((replica, other)) => rows.extend(self.tally(&replica, &other, tally.as_mut()).await?),
-                None => header.events_elsewhere += 1,
+        self.tally(&replica, &event, tally.as_mut()).await?;
+        let mut rows = tally.rows(&event);
+        let gathered = self.node.queries().ask(ListPace {}, others.clone()).await?;
+        header.events_elsewhere = gathered.missing.events.len();
+        let mut paces = BTreeMap::from_iter(gathered.parts.into_iter().flatten().map(|it| (it.event_id, it)));
+        for event_id in others {
+            if let Some(EventPace { sellable, mut weeks, .. }) = paces.remove(&event_id.0) {
+                let (SaleEntry { name, starts_at_ms, .. }, zone) =
+                    (self.node.event_entry(event_id)?, self.node.zone(event_id));
+                rows.extend(weeks.rows(&EventFacts { name, starts_at_ms, zone, sellable, ..EventFacts::default() }));
             }
         }
         Ok(Table::new(header, tally.columns(), rows))
+    }
+
+    async fn pace_in_group(&self, _: &ListPace, share: &Share) -> Answer<Vec<EventPace>> {
+        read_share(share, move |replica| self.event_pace(replica.id()).boxed()).await
+    }
+
+    async fn event_pace(&self, event_id: SaleId) -> Answer<EventPace> {
+        let (replica, event) = self.node.event_facts(event_id).await?;
+        let mut weeks = WeeklySales::default();
+        self.tally(&replica, &event, &mut weeks).await?;
+        Ok(EventPace { event_id: event_id.0, sellable: event.sellable, weeks })
     }
 
     /// Lists each run of adjacent sold seats, with the channel and the time of its sale.
@@ -127,7 +170,7 @@ impl MoneyAdmin {
         Ok(SeatSales { revision: event.revision, runs, is_whole: is_complete })
     }
 
-    async fn tally(&self, replica: &SaleHandle, event: &EventFacts, tally: &mut dyn Tally) -> Answer<Vec<Row>> {
+    async fn tally(&self, replica: &SaleHandle, event: &EventFacts, tally: &mut dyn Tally) -> Answer<()> {
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
             let numbers = first..event.orders.min(first + PAGE_SIZE);
             let orders = self
@@ -137,7 +180,7 @@ impl MoneyAdmin {
                 tally.add(event, &order);
             }
         }
-        Ok(tally.rows(event))
+        Ok(())
     }
 
     /// Returns the events with which the pace report compares an event: by default, the previous ones at its venue.

@@ -1,4 +1,6 @@
-//! Lists the issues that need the staff's attention, in all events of which this node has a replica.
+//! Lists the issues that need the staff's attention, in all events that are not finished.
+
+use std::collections::BTreeMap;
 
 use onsale_actors::sale::ReadFailure;
 use onsale_admin::routes::{Call, Routes};
@@ -7,8 +9,11 @@ use onsale_api::operations::platform::catalogue::ListAttention;
 use onsale_api::responses::{Attention, Matter};
 use onsale_auth::role::Right;
 use onsale_core::ids::SaleId;
+use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
-use onsale_engine::attention::{KINDS, counts};
+use onsale_engine::attention::{Counts, KINDS, counts};
+use onsale_engine::query::{Gathered, Query, Share};
+use serde::{Deserialize, Serialize};
 
 use crate::PlatformAdmin;
 
@@ -17,55 +22,80 @@ const BOOKING_URGENCY: usize = 1;
 
 pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::attention);
+    routes.add_query(PlatformAdmin::count_issues);
+}
+
+#[derive(Serialize, Deserialize)]
+struct CountIssues {}
+
+/// The numbers of an event's issues.
+#[derive(Default, Serialize, Deserialize)]
+struct Issues {
+    totals: Counts,
+    awaited: u64,
+    disowned: u64,
+}
+
+impl Query for CountIssues {
+    const NAME: &'static str = "platform.count_issues";
+    /// It omits the events without issues.
+    type Part = Vec<(u64, Issues)>;
 }
 
 impl PlatformAdmin {
-    async fn attention(&self, call: &Call, _: ListAttention) -> Answer<Attention> {
-        let caller = &call.caller;
-        let (mut issues, mut events_elsewhere) = (Vec::new(), 0);
-        let without_font = self.events_without_font();
-        let events = self.node.select_events(caller, |index, own| {
-            let mut ids = without_font.clone();
-            ids.extend(index.current(own));
-            Vec::from_iter(ids)
-        });
-        for event in events {
-            let event_id = SaleId(event.sale_id);
-            let totals = match self.node.replica(event_id) {
-                Ok(replica) => {
-                    let if_archived = |note: &ArchiveSummary| Some((note.attention, [0, 0]));
-                    let read = |sale: &onsale_domain::Sale, now_ms| {
-                        let awaited = u64::from(sale.awaited_places_at_cap());
-                        let disowned = sale.disowned_orders().count() as u64;
-                        (counts(sale, now_ms), [awaited, disowned])
-                    };
-                    replica.read_or_cached(read, if_archived).await
-                }
-                Err(_) => Err(ReadFailure::Stopped),
+    async fn count_issues(&self, _: &CountIssues, share: &Share) -> Answer<Vec<(u64, Issues)>> {
+        let mut found = Vec::new();
+        for replica in &share.events {
+            let if_archived = |note: &ArchiveSummary| Some(Issues { totals: note.attention, ..Issues::default() });
+            let read = |sale: &Sale, now_ms| Issues {
+                totals: counts(sale, now_ms),
+                awaited: u64::from(sale.awaited_places_at_cap()),
+                disowned: sale.disowned_orders().count() as u64,
             };
-            let (totals, [awaited, disowned]) = match totals {
-                Ok(totals) => totals,
+            let issues = match replica.read_or_cached(read, if_archived).await {
+                Ok(issues) => issues,
                 // The first and most urgent kind is a frozen sale.
-                Err(ReadFailure::Frozen) => (std::array::from_fn(|kind| u64::from(kind == 0)), [0; 2]),
+                Err(ReadFailure::Frozen) => {
+                    Issues { totals: std::array::from_fn(|kind| u64::from(kind == 0)), ..Issues::default() }
+                }
                 Err(_) => {
-                    events_elsewhere += 1;
+                    share.skip(replica.id());
                     continue;
                 }
             };
+            if issues.totals.iter().chain([&issues.awaited, &issues.disowned]).any(|count| *count > 0) {
+                found.push((replica.id().0, issues));
+            }
+        }
+        Ok(found)
+    }
+
+    async fn attention(&self, call: &Call, _: ListAttention) -> Answer<Attention> {
+        let caller = &call.caller;
+        let events = self.node.current_event_ids(caller).await;
+        let Gathered { parts, missing } = self.node.page_queries().ask(CountIssues {}, events).await?;
+        let mut by_event = BTreeMap::from_iter(parts.into_iter().flatten());
+        let without_font = self.node.only_visible(caller, Vec::from_iter(self.events_without_font()));
+        for event_id in &without_font {
+            by_event.entry(event_id.0).or_default();
+        }
+        let (map, mut issues) = (self.node.map(), Vec::new());
+        for (event_id, Issues { totals, awaited, disowned }) in by_event.into_iter().rev() {
+            let Some(event) = map.sales.get(&event_id) else { continue };
             // The kinds are in order of urgency.
             let kinds = KINDS.into_iter().zip(totals).chain([
                 (("awaited_at_cap", Right::ReadOrders), awaited),
                 (("disowned_orders", Right::ReadOrders), disowned),
-                (("font_missing", Right::ManageEvents), u64::from(without_font.contains(&event_id))),
+                (("font_missing", Right::ManageEvents), u64::from(without_font.contains(&SaleId(event_id)))),
             ]);
             for (urgency, ((kind, right), count)) in kinds.enumerate() {
                 if count > 0 && caller.role.may(right) {
                     let issue = Matter {
                         what: kind,
                         count,
-                        event_id: event_id.0,
+                        event_id,
                         name: event.name.clone(),
-                        starts_at: self.node.view(&event).starts_at_local,
+                        starts_at: self.node.view(event).starts_at_local,
                     };
                     issues.push((urgency, issue));
                 }
@@ -81,7 +111,7 @@ impl PlatformAdmin {
             problems: if reads_problems { self.list_problems("").problems } else { Vec::new() },
             matters_in_all: issues.len(),
             matters: Vec::from_iter(issues.into_iter().take(ISSUES_MAX).map(|(_, it)| it)),
-            events_elsewhere,
+            events_elsewhere: missing.events.len(),
         })
     }
 }

@@ -8,20 +8,52 @@ mod backup;
 mod configuration;
 mod events;
 
+use std::cmp::Reverse;
+
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::platform::safety::{ListUnsafeEventSettings, ListUnsafeSettings};
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 use onsale_auth::role::Right;
-use onsale_core::ids::SaleId;
+use onsale_engine::query::{Gathered, Query, Share};
+use onsale_units::message::MessageId;
 use onsale_units::{Message, message};
+use serde::{Deserialize, Serialize};
 
 use crate::PlatformAdmin;
 
 pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::list_unsafe_settings);
     routes.add(PlatformAdmin::list_unsafe_event_settings);
+    routes.add_query(PlatformAdmin::check_events);
     access::routes(routes);
+}
+
+#[derive(Serialize, Deserialize)]
+struct CheckEvents {}
+
+impl Query for CheckEvents {
+    const NAME: &'static str = "platform.check_event_settings";
+    type Part = Vec<SentSetting>;
+}
+
+/// A setting as it travels between nodes. The JSON of a message lacks the IDs by which the console translates it.
+#[derive(Serialize, Deserialize)]
+struct SentSetting {
+    setting: UnsafeSetting,
+    message_ids: Vec<MessageId>,
+}
+
+impl SentSetting {
+    fn new(setting: UnsafeSetting) -> SentSetting {
+        SentSetting { message_ids: [setting.risk.ids(), setting.remedy.ids()].concat(), setting }
+    }
+
+    fn into_setting(self) -> UnsafeSetting {
+        let SentSetting { setting, message_ids } = self;
+        let restore = |message: &Message| Message::quoting(message.as_str(), &message_ids);
+        UnsafeSetting { risk: restore(&setting.risk), remedy: restore(&setting.remedy), ..setting }
+    }
 }
 
 impl PlatformAdmin {
@@ -46,12 +78,22 @@ impl PlatformAdmin {
             found.settings.extend(self.unsafe_payment_accounts(caller));
         }
         if caller.role.may(Right::ManageEvents) {
-            for event in self.node.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
-                let event_id = SaleId(event.sale_id);
-                match self.unsafe_event_settings(event_id).await {
-                    Ok(settings) => found.settings.extend(settings),
-                    Err(_) => found.events_elsewhere.push(event_id.0),
-                }
+            let events = self.node.current_event_ids(caller).await;
+            let Gathered { parts, missing } = self.node.page_queries().ask(CheckEvents {}, events).await?;
+            let mut of_events = Vec::from_iter(parts.into_iter().flatten().map(SentSetting::into_setting));
+            of_events.sort_by_key(|it| Reverse(it.event_id));
+            found.settings.append(&mut of_events);
+            found.events_elsewhere.extend(missing.events.iter().map(|id| id.0));
+        }
+        Ok(found)
+    }
+
+    async fn check_events(&self, _: &CheckEvents, share: &Share) -> Answer<Vec<SentSetting>> {
+        let mut found = Vec::new();
+        for replica in &share.events {
+            match self.unsafe_event_settings(replica.id()).await {
+                Ok(settings) => found.extend(settings.into_iter().map(SentSetting::new)),
+                Err(_) => share.skip(replica.id()),
             }
         }
         Ok(found)

@@ -40,13 +40,13 @@ impl Subjects {
 
     pub fn routes(&self) -> RouteMap {
         let mut map = RouteMap::new();
-        onsale_team::routes(&mut Routes::new(&self.team, &mut map));
-        onsale_money::routes(&mut Routes::new(&self.money, &mut map));
-        onsale_customers::routes(&mut Routes::new(&self.customers, &mut map));
-        onsale_box_office::routes(&mut Routes::new(&self.box_office, &mut map));
-        onsale_messages::routes(&mut Routes::new(&self.messages, &mut map));
-        onsale_events::routes(&mut Routes::new(&self.events, &mut map));
-        crate::routes(&mut Routes::new(&self.platform, &mut map));
+        onsale_team::routes(&mut Routes::new(&self.team, &self.node, &mut map));
+        onsale_money::routes(&mut Routes::new(&self.money, &self.node, &mut map));
+        onsale_customers::routes(&mut Routes::new(&self.customers, &self.node, &mut map));
+        onsale_box_office::routes(&mut Routes::new(&self.box_office, &self.node, &mut map));
+        onsale_messages::routes(&mut Routes::new(&self.messages, &self.node, &mut map));
+        onsale_events::routes(&mut Routes::new(&self.events, &self.node, &mut map));
+        crate::routes(&mut Routes::new(&self.platform, &self.node, &mut map));
         map
     }
 }

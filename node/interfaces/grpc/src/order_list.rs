@@ -13,10 +13,10 @@ use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::Origin;
-use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Requester, Search};
+use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, IfUnavailable, Requester, Search};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
-use tonic::{Request, Status};
+use tonic::{Code, Request, Status};
 
 use crate::{Port, order_details, output, privacy};
 
@@ -33,9 +33,12 @@ pub(crate) async fn list(
     let (reader, deadline) = (ReaderIdentity::of(&call.caller), call.deadline);
     let person = request.get_ref().person.as_ref();
     let query = privacy::parse_query(person, reader.partner)?;
-    let (findings, awaited) = if let Some(mail) = privacy::verified_address(person, &query) {
+    let address = privacy::verified_address(person, &query);
+    let allows_partial = request.get_ref().allows_partial && address.is_some();
+    let if_unavailable = if allows_partial { IfUnavailable::LeaveOut } else { IfUnavailable::Fail };
+    let (mut findings, awaited) = if let Some(mail) = address {
         let search = call.search().across_channels();
-        let mut findings = search.of_buyer(mail).await.map_err(privacy::search_error)?;
+        let mut findings = search.of_buyer(mail, if_unavailable).await.map_err(privacy::search_error)?;
         // A buyer's own tickets must open even while the organiser's customers are unavailable.
         let merged = search.add_merged(mail, Requester::Partner, &mut findings);
         _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
@@ -65,6 +68,10 @@ pub(crate) async fn list(
             let details = match details {
                 // A test sale was reset, or a restore has lost the order.
                 Err(error) if is_rejected_with(&error, Rejection::UnknownOrder) => continue,
+                Err(error) if allows_partial && error.code() == Code::Unavailable => {
+                    findings.is_partial = true;
+                    continue;
+                }
                 details => details?,
             };
             let successors = details.order.iter().flat_map(|order| &order.successor_order_ids);
@@ -76,7 +83,8 @@ pub(crate) async fn list(
         let placed_at_ms = it.order.as_ref().map(|order| order.placed_at_ms);
         (Reverse(placed_at_ms), it.event_id)
     });
-    Ok(pb::ListOrdersResponse { orders, awaited, is_truncated: pending.iter().any(|order| !examined.contains(order)) })
+    let is_truncated = pending.iter().any(|order| !examined.contains(order));
+    Ok(pb::ListOrdersResponse { orders, awaited, is_truncated, is_partial: findings.is_partial })
 }
 
 /// Returns the checkouts that wait for a bank transfer or a debit.

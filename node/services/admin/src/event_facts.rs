@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
-use onsale_api::call::{Answer, Refusal};
-use onsale_api::problem::Reason;
+use onsale_api::call::Answer;
 use onsale_api::table::Provenance;
 use onsale_api::text::time_text;
 use onsale_core::ids::SaleId;
@@ -48,15 +47,6 @@ impl LocalNode {
             let event = self.read(&replica, |sale, _| facts.with_sale(sale)).await?;
             Ok((replica, event))
         })
-    }
-
-    /// Returns `None` for an event that only another node can read.
-    pub async fn local_event_facts(&self, event_id: SaleId) -> Answer<Option<(SaleHandle, EventFacts)>> {
-        match self.event_facts(event_id).await {
-            Err(Refusal::Elsewhere { .. }) => Ok(None),
-            Err(Refusal::Problem(problem)) if problem.is(Reason::NoLeader) => Ok(None),
-            read => read.map(Some),
-        }
     }
 
     pub async fn with_plan(&self, replica: &SaleHandle, event: EventFacts) -> Answer<EventFacts> {

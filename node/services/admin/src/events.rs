@@ -1,6 +1,7 @@
 //! Finds events in the cluster map, with their dates, time zones and replicas.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
@@ -13,6 +14,7 @@ use onsale_api::time_zone::Zone;
 use onsale_api::{responses, timestamp};
 use onsale_core::ids::SaleId;
 use onsale_engine::performance::Performance;
+use onsale_engine::query::Queries;
 use onsale_engine::routing::Router as _;
 use onsale_engine::timeline::{EventIndex, View};
 use onsale_log::v1::PastPeriod;
@@ -20,6 +22,9 @@ use onsale_map::{Move, MoveStage, SaleEntry, SaleState};
 
 use crate::LocalNode;
 use crate::refusals::{creation_unfinished, internal};
+
+/// A page may make two queries in a row.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl LocalNode {
     /// Returns who can open an event that is a draft, or `None` if it is published.
@@ -97,6 +102,30 @@ impl LocalNode {
     /// Returns the fully created events that the caller may see, newest first.
     pub fn events_visible_to(&self, caller: &Caller) -> Vec<SaleEntry> {
         self.select_events(caller, EventIndex::all)
+    }
+
+    /// Returns the IDs of the fully created events that the caller may see, oldest first.
+    pub fn visible_event_ids(&self, caller: &Caller) -> Vec<SaleId> {
+        let ids = self.event_index().all(caller.organiser.as_deref());
+        self.only_visible(caller, ids)
+    }
+
+    /// Like `visible_event_ids`, without the events that their groups know to be finished.
+    pub async fn current_event_ids(&self, caller: &Caller) -> Vec<SaleId> {
+        let ids = self.page_queries().current_events(caller.organiser.as_deref()).await;
+        self.only_visible(caller, ids)
+    }
+
+    /// Returns the queries of a page, which would rather leave a silent group out than run into the request's timeout.
+    pub fn page_queries(&self) -> Queries<'_> {
+        self.queries().within(PAGE_TIMEOUT)
+    }
+
+    /// Removes the events that the caller may not see, such as those that its organiser has given away.
+    pub fn only_visible(&self, caller: &Caller, mut ids: Vec<SaleId>) -> Vec<SaleId> {
+        let map = self.map();
+        ids.retain(|id| map.sales.get(&id.0).is_some_and(|it| caller.can_access(&it.organiser)));
+        ids
     }
 
     /// Like `events_visible_to`, for one of the timeline's selections.

@@ -38,6 +38,7 @@ pub mod season_parts;
 mod settings;
 pub mod shop;
 pub mod staff_email;
+pub mod summaries;
 pub mod tables;
 pub mod type_erased;
 
@@ -47,13 +48,14 @@ use onsale_auth::shares::TenantSemaphore;
 use onsale_auth::{Authenticator, RateLimit};
 use onsale_core::ids::SaleId;
 use onsale_engine::providers::ProviderClient;
+use onsale_engine::query::Queries;
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::seat_names::SeatNames;
 
 use self::locks::Locks;
 pub use self::settings::{Parts, Settings, ShopLinks};
 
-/// This node, as the use cases see it.
+/// This node, as the use cases see it. A read across events goes through [`LocalNode::queries`].
 pub struct LocalNode {
     pub parts: Parts,
     /// An event's prices, policy and start depend on one another, so they change one at a time.
@@ -68,6 +70,7 @@ pub struct LocalNode {
     /// One permit for each report or export under way.
     reports: TenantSemaphore,
     pub seat_name_cache: SeatNames,
+    pub summaries: summaries::Summaries,
     pub shop_links: OnceLock<ShopLinks>,
     pub backup: backup::State,
     staff_emails: Locks<String>,
@@ -86,6 +89,7 @@ impl LocalNode {
             link_emails: RateLimit::per_hour(200),
             reports: TenantSemaphore::new(tables::REPORTS_MAX),
             seat_name_cache: SeatNames::default(),
+            summaries: Default::default(),
             shop_links: OnceLock::new(),
             backup: Default::default(),
             staff_emails: Locks::default(),
@@ -104,6 +108,11 @@ impl LocalNode {
 
     pub fn router(&self) -> &Arc<ClusterRouter> {
         &self.parts.router
+    }
+
+    /// Returns the query layer, which reads events wherever they are.
+    pub fn queries(&self) -> Queries<'_> {
+        Queries::new(&*self.parts.router)
     }
 
     pub fn dispatcher(&self) -> &onsale_delivery::dispatcher::Dispatcher {

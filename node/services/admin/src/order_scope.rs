@@ -30,6 +30,12 @@ pub struct OrderScope {
     all_orders: Option<bool>,
 }
 
+impl From<Viewer> for OrderScope {
+    fn from(Viewer { partner, all_orders }: Viewer) -> OrderScope {
+        OrderScope { partner, all_orders }
+    }
+}
+
 impl OrderScope {
     pub fn is_confined(self, sale: &Sale) -> bool {
         self.viewer().is_confined(sale)

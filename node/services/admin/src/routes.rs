@@ -1,4 +1,5 @@
-//! Connects each operation to its use case. A subject adds its routes, and the HTTP server calls them.
+//! Connects each operation to its use case, and each query to its handler. A subject adds its routes, and the HTTP
+//! server calls them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,8 +9,11 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::operation::{Incoming, MessageIds, Operation, Reply, parse_query};
 use onsale_api::problem::Problem;
 use onsale_core::ids::IdempotencyKey;
+use onsale_engine::query::{Handler, Query};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+use crate::LocalNode;
 
 /// What a use case knows about its request, besides the operation. The operation's policy has admitted the caller.
 pub struct Call {
@@ -59,12 +63,19 @@ where
 /// Collects the routes of the subject `S`.
 pub struct Routes<'m, S> {
     subject: &'m Arc<S>,
+    node: &'m LocalNode,
     map: &'m mut RouteMap,
 }
 
 impl<'m, S: Send + Sync + 'static> Routes<'m, S> {
-    pub fn new(subject: &'m Arc<S>, map: &'m mut RouteMap) -> Self {
-        Routes { subject, map }
+    pub fn new(subject: &'m Arc<S>, node: &'m LocalNode, map: &'m mut RouteMap) -> Self {
+        Routes { subject, node, map }
+    }
+
+    /// Adds `async fn(&self, &Q, &Share) -> Answer<Q::Part>` as this node's handler of the query `Q`.
+    pub fn add_query<Q: Query>(&mut self, handler: impl for<'a> Handler<'a, S, Q> + Copy + Send + Sync + 'static) {
+        let subject = Arc::downgrade(self.subject);
+        self.node.router().handlers.add::<Q, S>(move || subject.upgrade(), handler);
     }
 
     /// Adds `async fn(&self, &Call, O) -> Answer<O::Output>` as the use case of the operation `O`.

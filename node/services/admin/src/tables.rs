@@ -9,7 +9,7 @@ use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::operation::{MessageIds, Reply};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Format;
-use onsale_api::table::{Row, Table};
+use onsale_api::table::{JSON_ROWS_MAX, Row, Table};
 use onsale_auth::shares::Permit;
 use onsale_reports::export::Export;
 use tokio::sync::mpsc;
@@ -21,7 +21,6 @@ use crate::type_erased::spawn_blocking;
 
 /// The maximum number of concurrent reports and exports on one node.
 pub(crate) const REPORTS_MAX: usize = 12;
-const JSON_ROWS_MAX: usize = 5_000;
 /// The number of report rows, or of listed orders, in one chunk of a file.
 const CHUNK_ROWS: usize = 2_000;
 const CHUNKS_QUEUED: usize = 4;
@@ -72,10 +71,10 @@ impl TableRequest {
         };
         if table.about.events_elsewhere > 0 {
             let detail = format!(
-                "the export would be incomplete, because {} events are on other nodes: export one event at a time",
+                "the export would be incomplete, because {} events are unavailable at the moment. Try again shortly",
                 table.about.events_elsewhere
             );
-            return Err(Problem::new(Reason::Conflict, detail).into());
+            return Err(Problem::new(Reason::NoLeader, detail).into());
         }
         onsale_reports::export::prepare(&mut table, format);
         let (content_type, extension) = format.names();

@@ -3,7 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::problem::Problem;
 use crate::reports::Format;
+use crate::table::RowPage;
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -51,6 +53,16 @@ pub struct ReturningBuyersQuery {
     /// Adds the columns `name`, `email`, `phone` and `customer_id`. Needs the permission `personal:read`.
     #[serde(default)]
     pub names: bool,
+    /// The `next_page` of the previous response.
+    pub page: Option<String>,
+    /// Rows per page, from 1 to 5,000. Defaults to 1,000.
+    pub page_size: Option<usize>,
+}
+
+impl ReturningBuyersQuery {
+    pub fn rows(&self) -> Result<RowPage, Problem> {
+        RowPage::new(self.format, self.page.as_deref(), self.page_size)
+    }
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -55,7 +55,8 @@ pub struct MembershipPlan {
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MemberQuery {
-    /// A part of a name, an address, a phone number, a card number or an imported member number.
+    /// Words of a name or an address, a phone number, a card number or an imported member number. If that matches
+    /// nobody, it is searched as a part of them, and a page may then be empty without being the last.
     pub q: String,
     /// active, upcoming, expired, ended or suspended.
     pub status: Option<String>,

@@ -51,7 +51,7 @@ pub use self::partners::{AddKey, AddPartner, RevokeKeyQuery};
 pub use self::payments::{BindAccounts, RefundCharge};
 pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
 pub use self::privacy::{ChangePrivacy, ChangeTerm, ErasureQuery, SubjectOrder, SubjectQuery};
-pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
+pub use self::promo_codes::{CodeQuery, GenerateCodes, ImportCodes, RemoveCodes, code_target};
 pub use self::reinstate::{Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats};
 pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
 pub use self::rules::{ChangeChannel, ChangeRules, Channel, Rules};

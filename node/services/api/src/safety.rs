@@ -9,7 +9,7 @@ use serde_json::Value;
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct UnsafeSettings {
     pub settings: Vec<UnsafeSetting>,
-    /// The events that this node cannot read. Ask for the settings of each.
+    /// The events that are left out, because no node could read them just now.
     pub events_elsewhere: Vec<u64>,
 }
 

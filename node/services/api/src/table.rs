@@ -2,11 +2,18 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
+use crate::problem::{Problem, invalid};
+use crate::reports::Format;
 use crate::time_zone::Local;
+
+/// The most rows of a report in JSON.
+pub const JSON_ROWS_MAX: usize = 5_000;
+const DEFAULT_PAGE_ROWS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -62,8 +69,7 @@ pub struct Provenance {
     /// The sale's revision when the read started. Later orders are not included.
     pub revision: Option<u64>,
     pub made_at: String,
-    /// The number of events that are missing because this node has no current replica of them. Exports are refused
-    /// unless it is 0.
+    /// The number of events that are left out because no node could read them. Exports are refused unless it is 0.
     pub events_elsewhere: usize,
 }
 
@@ -81,7 +87,7 @@ pub struct Table {
     /// The same totals for the rows of each currency.
     #[schemars(with = "Vec<Vec<Option<CellValue>>>")]
     pub totals_by_currency: Vec<Row>,
-    /// The total number of rows. Null for lists, which are not counted.
+    /// The total number of rows. Null for the lists of orders and tickets, which are not counted.
     pub rows_in_all: Option<usize>,
     /// Pass this as `page` to get the next page of a list. A short page is not necessarily the last.
     pub next_page: Option<String>,
@@ -228,6 +234,43 @@ impl Table {
             rows,
             next_page: None,
         }
+    }
+}
+
+/// The rows of a long report that a request asks for: one page, or all for an export.
+#[derive(Clone, Copy)]
+pub struct RowPage {
+    first: usize,
+    size: usize,
+}
+
+impl RowPage {
+    /// A page's token is the number of its first row, so it reveals nothing where addresses are logged.
+    pub fn new(format: Option<Format>, page: Option<&str>, size: Option<usize>) -> Result<RowPage, Problem> {
+        if format.is_some() {
+            if page.is_some() || size.is_some() {
+                return invalid("page: cannot be used with format, because an export contains all rows");
+            }
+            return Ok(RowPage { first: 0, size: usize::MAX });
+        }
+        let size = size.unwrap_or(DEFAULT_PAGE_ROWS);
+        if !(1..=JSON_ROWS_MAX).contains(&size) {
+            return invalid(format!("page_size: must be 1 to {JSON_ROWS_MAX}, not {size}"));
+        }
+        match page.map_or(Ok(0), str::parse::<usize>) {
+            Ok(first) => Ok(RowPage { first, size }),
+            Err(_) => invalid("page: must be the next_page of an earlier response"),
+        }
+    }
+
+    pub fn range(self) -> Range<usize> {
+        self.first..self.first.saturating_add(self.size)
+    }
+
+    /// Marks a table of these rows as a page of a report with `rows_in_all` rows.
+    pub fn of_table(self, table: Table, rows_in_all: usize) -> Table {
+        let end = self.range().end;
+        Table { rows_in_all: Some(rows_in_all), next_page: (end < rows_in_all).then(|| end.to_string()), ..table }
     }
 }
 

@@ -4,7 +4,6 @@
 //! first *refreshes* that copy, so that it includes recent purchases. It checks every contact against its key, because
 //! the copy may lag.
 
-mod events;
 mod feed;
 pub mod holders;
 pub mod limits;
@@ -30,7 +29,9 @@ use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::customers::{Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer};
+use onsale_domain::customers::{
+    Contact, Customer, FindCustomers, GetMirrors, Key, Lookup, NodeCall, Selection, Viewer,
+};
 use onsale_domain::sale::organiser::NumberedQuery;
 use onsale_log::peer::v1::call_actor_request::Call;
 use onsale_map::{Indexes, Map, SaleState};
@@ -215,8 +216,9 @@ impl Customers {
 
     fn ask_to_feed<'a>(&'a self, organiser: &'a str, wanted: Wanted) -> BoxFuture<'a, Result<(), Unavailable>> {
         let attempt = move || {
+            let ids = self.router.timeline_of(&self.cluster).all(Some(organiser));
             let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
-            for event in map.sales.values().filter(|it| it.organiser == organiser && it.state != SaleState::Reserved) {
+            for event in ids.iter().filter_map(|id| map.sales.get(&id.0)).filter(|it| it.organiser == organiser) {
                 by_node.entry(self.cluster.leader(event.group)).or_default().push(SaleId(event.sale_id));
             }
             let calls = by_node.into_values().map(|events| {
@@ -295,18 +297,42 @@ impl Customers {
         viewer: Option<Viewer>,
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
-            let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event));
-            let bytes = self.call_with_retries(event, call).await?;
-            let mut found = Vec::new();
-            for contact in Vec::<Contact>::from_bytes(&bytes).ok_or(failed)? {
-                let master = self.router.master_file().open().map_err(|_| failed)?;
-                let person = master.decrypt_person(event, &contact.envelope).map_err(|_| failed)?;
-                if let Some(key) = key_of(&master, organiser, contact.partner, &person) {
-                    found.push(Found { event, contact, person, key });
-                }
-            }
-            Ok(found)
+            let bytes = self.call_with_retries(event, NodeCall::Read { selection, viewer }).await?;
+            self.identify(organiser, event, Vec::<Contact>::from_bytes(&bytes).ok_or(Unavailable(event))?)
         })
+    }
+
+    /// Like `read`, from a local replica.
+    pub fn read_replica<'a>(
+        &'a self,
+        organiser: &'a str,
+        replica: &'a SaleHandle,
+        selection: Selection,
+        viewer: Option<Viewer>,
+    ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
+        Box::pin(async move {
+            let contacts = reads::read(&self.router, replica, selection, viewer).await;
+            self.identify(organiser, replica.id(), contacts.map_err(|_| Unavailable(replica.id()))?)
+        })
+    }
+
+    fn identify(&self, organiser: &str, event: SaleId, contacts: Vec<Contact>) -> Result<Vec<Found>, Unavailable> {
+        let (failed, mut found) = (Unavailable(event), Vec::new());
+        for contact in contacts {
+            let master = self.router.master_file().open().map_err(|_| failed)?;
+            let person = master.decrypt_person(event, &contact.envelope).map_err(|_| failed)?;
+            if let Some(key) = key_of(&master, organiser, contact.partner, &person) {
+                found.push(Found { event, contact, person, key });
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the organiser's events that had contacts at the last refresh, oldest first.
+    pub async fn events_with_contacts(&self, organiser: &str) -> Result<Vec<SaleId>, Unavailable> {
+        let mirrors = self.query(organiser, &GetMirrors).await?;
+        let (map, filled) = (self.cluster.map(), mirrors.into_iter().filter(|(_, mirror)| mirror.checksum != 0));
+        Ok(filled.map(|(event, _)| event).filter(|event| belongs_to(&map, *event, organiser)).collect())
     }
 
     /// Returns the invoices of those orders that have any, once the event's leader has filed them.
@@ -384,7 +410,8 @@ impl CustomerService for Customers {
                 NodeCall::Cards { selection } => self.read_cards(event, selection).await,
                 NodeCall::Benefit { members, channel, hold } => self.read_benefit(event, members, channel, hold).await,
                 NodeCall::Read { selection, viewer } => {
-                    reads::read(&self.router, event, selection, viewer).await.map(|found| found.to_bytes().into())
+                    let replica = leading_replica(&self.router, event).await?;
+                    reads::read(&self.router, &replica, selection, viewer).await.map(|found| found.to_bytes().into())
                 }
             }
         })

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! commands    input ── gateway ── answers, with routing, shedding and feature_flags
-//! reads       account, catalogue, timeline, summary, seat_names, privacy_search, wait_times, forecast, recommend
+//! reads       query, account, catalogue, timeline, summary, seat_names, privacy_search, wait_times, forecast,
+//!             recommend
 //! external    providers, wallets, notifier, forward
 //! background  archive, clock, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
@@ -42,6 +43,8 @@ pub mod privacy;
 pub mod privacy_search;
 pub mod profile;
 pub mod providers;
+pub mod query;
+pub mod query_handlers;
 pub mod recommend;
 pub mod resolver;
 pub mod revocations;
@@ -60,3 +63,10 @@ pub mod trace;
 pub mod wait_times;
 pub mod wallets;
 pub mod webhooks;
+
+/// Makes a node answer the engine's own queries.
+pub fn register_queries(router: &std::sync::Arc<routing::ClusterRouter>) {
+    query::register(router);
+    account::register(router);
+    privacy_search::register(router);
+}

@@ -29,6 +29,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 pub use self::server::ActorServer;
 use crate::gateway::{Gateway, boxed};
+pub use crate::query_handlers::Freshness;
 use crate::routing::{ClusterRouter, Router as _};
 
 /// Long enough to outlast an election or a move.
@@ -45,16 +46,6 @@ const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 /// The other node did not answer, so the call may have taken effect.
 const UNANSWERED: FailureReason = FailureReason::Unspecified;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Freshness {
-    /// Includes every acknowledged change, and needs a quorum.
-    Latest,
-    /// Asks the leader, and any replica if the leader does not answer promptly.
-    PreferLatest,
-    /// Asks the nearest replica, which may lag.
-    Any,
-}
 
 /// A client of all organisers. Cheap to clone.
 #[derive(Clone)]

@@ -1,13 +1,16 @@
 //! Finds a person's data in all events that the caller may see, and builds the commands that export or erase it. An
 //! *entry* is one encrypted record, a *tag* is a keyed hash to search by, and a *subject* is a partner's customer ID.
 //!
-//! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
+//! Each group's leader first rules out the events without a match (`probe`), and the others are then read at theirs. If
+//! one is unreadable the search fails, so a partial erasure never looks complete. Only a buyer's list may have gaps.
 
+mod buyers;
 mod consents;
 mod erasure;
 mod events;
 pub mod leader;
 mod owned;
+mod probe;
 pub mod purchase;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +36,7 @@ use tokio::time::Instant;
 use self::events::Events;
 use crate::customers::{Customers, Unavailable};
 use crate::privacy::MasterKeys;
-use crate::routing::Router;
+use crate::routing::{ClusterRouter, Router};
 
 const LOG_TARGET: &str = "onsale::privacy_search";
 
@@ -63,6 +66,13 @@ pub enum Requester {
     Partner,
 }
 
+/// What a buyer's list does while an event is unavailable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum IfUnavailable {
+    Fail,
+    LeaveOut,
+}
+
 pub struct Entry {
     pub event_id: SaleId,
     pub number: u32,
@@ -89,6 +99,8 @@ pub struct Findings {
     pub is_ambiguous: bool,
     /// The events in which some older names, which lack a normalised tag, were not checked.
     pub incomplete: BTreeSet<SaleId>,
+    /// Whether `Search::of_buyer` has left out events that were unavailable.
+    pub is_partial: bool,
 }
 
 /// A search over the personal data that one caller may see.
@@ -106,6 +118,11 @@ pub struct Search {
     follows_owners: bool,
     skips_disowned: bool,
     deadline: Instant,
+}
+
+pub(crate) fn register(router: &Arc<ClusterRouter>) {
+    buyers::register(router);
+    probe::register(router);
 }
 
 impl From<Rejection> for SearchFailure {
@@ -232,7 +249,19 @@ impl Search {
         events: Vec<SaleId>,
         findings: &mut Findings,
     ) -> Result<(), SearchFailure> {
+        let master = self.router.master_file().read().ok();
+        let events = self.rule_out(master.as_deref(), wanted, events, findings).await;
         tracing::debug!(target: LOG_TARGET, "searching {} events", events.len());
+        self.read_matches(wanted, events, findings).await
+    }
+
+    /// Reads each of these events at its leader.
+    async fn read_matches(
+        &self,
+        wanted: &Criterion,
+        events: Vec<SaleId>,
+        findings: &mut Findings,
+    ) -> Result<(), SearchFailure> {
         let master = self.router.master_file().read().ok();
         let queries = stream::iter(events).map(|event_id| self.in_event(event_id, master.as_deref(), wanted));
         let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
@@ -254,13 +283,8 @@ impl Search {
         let (Criterion::Text(field, text), Some(key)) = (wanted, master) else {
             return self.tagged(event_id, master, wanted, None).await;
         };
-        let mut tags = set_of(key.equivalent_tags(event_id, *field, text));
-        // Only names are normalised. That is safe, because a name never selects what is exported or erased.
-        if *field == Field::Name {
-            tags.extend(key.name_tags(event_id, text));
-        }
         let mut findings = Findings::default();
-        for tag in tags {
+        for tag in tags_to_search(key, event_id, *field, text) {
             let found = self.tagged(event_id, master, wanted, Some(tag)).await?;
             findings.add(found);
         }
@@ -358,6 +382,15 @@ impl Search {
     }
 }
 
+fn tags_to_search(master: &MasterKeys, event_id: SaleId, field: Field, text: &str) -> BTreeSet<Tag> {
+    let mut tags = set_of(master.equivalent_tags(event_id, field, text));
+    // Only names are normalised. That is safe, because a name never selects what is exported or erased.
+    if field == Field::Name {
+        tags.extend(master.name_tags(event_id, text));
+    }
+    tags
+}
+
 fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
     if count > max {
         return Err(Rejection::TooMuchToKeep { max: max as u32 });
@@ -390,9 +423,11 @@ pub fn verified_master_keys(router: Arc<dyn Router>) -> BoxFuture<'static, Resul
             let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
             // The probe matches nothing, but an event that uses another key rejects it.
             let (master, probe) = (file.read().ok(), Criterion::Entry(SaleId(0), u32::MAX));
-            let queries = stream::iter(search.events.of(None))
-                .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
-            let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
+            let mut ruled_out = Findings::default();
+            let events = search.rule_out(master.as_deref(), &probe, search.events.of(None), &mut ruled_out).await;
+            let mut found_data = ruled_out.events.values().any(|has_data| *has_data);
+            let queries = stream::iter(events).map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
+            let mut answers = queries.buffer_unordered(CONCURRENT_EVENTS);
             while let Some(answer) = answers.next().await {
                 match answer {
                     Ok(found) => found_data |= found.events.values().any(|has_data| *has_data),
@@ -441,6 +476,7 @@ impl Findings {
         self.entries.extend(other.entries);
         self.events.extend(other.events);
         self.matched.extend(other.matched);
+        self.is_partial |= other.is_partial;
     }
 
     pub fn entries(&self) -> impl ExactSizeIterator<Item = &Entry> {

@@ -1,4 +1,4 @@
-//! "Customers also bought" recommendations for operators and partners, learned from the orders in this node's index.
+//! "Customers also bought" recommendations for operators and partners, learned from the orders in the index.
 //!
 //! Buyers are pseudonymised with a key that is never stored or reused, and no result is based on only a few of them.
 
@@ -8,8 +8,10 @@ mod shared;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 use onsale_index::{Index, Kind, Query, QueryError, RowState};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -73,23 +75,21 @@ pub struct Answer {
     pub recommendations: Vec<Recommendation>,
     /// The number of orders that the model was trained on.
     pub orders: usize,
-    /// The number of local sales that the index did not cover.
+    /// The number of sales that the training did not cover.
     pub sales_missing: usize,
     pub age: Duration,
 }
 
 impl Recommendations {
     /// Recommends events, retraining first if the model is stale. Concurrent callers wait for the same training.
-    /// It learns only from the given events of one organiser.
-    pub async fn of(
+    /// Only a training awaits the organiser's `purchases`.
+    pub async fn of<E>(
         &self,
         organiser: &str,
-        events: Option<BTreeSet<SaleId>>,
         event: SaleId,
         limit: usize,
-        index: &Index,
-        key: &[u8; 32],
-    ) -> Result<Answer, QueryError> {
+        purchases: BoxFuture<'_, Result<Purchases, E>>,
+    ) -> Result<Answer, E> {
         let mut models = self.models.lock().await;
         models.retain(|_, model| {
             let age = model.at.elapsed();
@@ -99,7 +99,7 @@ impl Recommendations {
         });
         let model = match models.remove(organiser) {
             Some(model) => model,
-            None => train(index, events, key).await?,
+            None => train(purchases.await?),
         };
         let answer = Answer {
             recommendations: model.recommender.recommend(event, limit),
@@ -112,39 +112,66 @@ impl Recommendations {
     }
 }
 
-/// Reads the index page by page, so that other searches can run in between.
-async fn train(index: &Index, among: Option<BTreeSet<SaleId>>, key: &[u8; 32]) -> Result<Model, QueryError> {
-    let mut model =
-        Model { at: Instant::now(), recommender: Box::new(CoPurchases::default()), orders: 0, sales_missing: 0 };
-    let (mut token, mut newest) = (None, VecDeque::new());
-    loop {
-        let page = index
-            .search(Query {
-                kind: Kind::Orders,
-                states: vec![RowState::Paid],
-                among: among.clone(),
-                newest: Some(ORDERS_MAX),
-                limit: PAGE,
-                page_token: token,
-                ..Query::default()
-            })
-            .await?;
-        for row in &page.rows {
-            let buyer = Pseudonym::of(key, row.partner, row.buyer);
-            newest.push_front((buyer, row.sale));
-        }
-        newest.truncate(ORDERS_MAX);
-        model.sales_missing = page.sales_missing;
-        token = page.next_page_token;
-        if token.is_none() {
-            break;
+/// The orders that a model is trained on.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Purchases {
+    /// The time, event ID and buyer's pseudonym of each order, oldest first.
+    orders: VecDeque<(u64, u64, u64)>,
+    pub sales_missing: usize,
+}
+
+impl Purchases {
+    /// Reads the index page by page, so that other searches can run in between.
+    pub async fn read(index: &Index, among: Option<BTreeSet<SaleId>>, key: &[u8; 32]) -> Result<Purchases, QueryError> {
+        let (mut token, mut all) = (None, Purchases::default());
+        loop {
+            let page = index
+                .search(Query {
+                    kind: Kind::Orders,
+                    states: vec![RowState::Paid],
+                    among: among.clone(),
+                    newest: Some(ORDERS_MAX),
+                    limit: PAGE,
+                    page_token: token,
+                    ..Query::default()
+                })
+                .await?;
+            for row in &page.rows {
+                all.orders.push_back((row.at_ms, row.sale.0, Pseudonym::of(key, row.partner, row.buyer).0));
+            }
+            all.keep_newest();
+            all.sales_missing = page.sales_missing;
+            token = page.next_page_token;
+            if token.is_none() {
+                return Ok(all);
+            }
         }
     }
-    model.orders = newest.len();
-    for (buyer, event) in newest {
-        model.recommender.learn(buyer, event);
+
+    /// Merges the purchases of several groups, which were read with the same key.
+    pub fn merge(parts: Vec<Purchases>) -> Purchases {
+        let mut all = Purchases::default();
+        for mut part in parts {
+            all.orders.append(&mut part.orders);
+            all.orders.make_contiguous().sort_by_key(|(at_ms, event, _)| (*at_ms, *event));
+            all.keep_newest();
+            all.sales_missing = all.sales_missing.max(part.sales_missing);
+        }
+        all
     }
-    Ok(model)
+
+    fn keep_newest(&mut self) {
+        let excess = self.orders.len().saturating_sub(ORDERS_MAX);
+        self.orders.drain(..excess);
+    }
+}
+
+fn train(Purchases { orders, sales_missing }: Purchases) -> Model {
+    let mut recommender = Box::new(CoPurchases::default());
+    for (_, event, buyer) in orders.iter().rev() {
+        recommender.learn(Pseudonym(*buyer), SaleId(*event));
+    }
+    Model { at: Instant::now(), recommender, orders: orders.len(), sales_missing }
 }
 
 #[cfg(test)]

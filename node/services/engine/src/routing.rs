@@ -18,6 +18,7 @@ use onsale_map::level::Level;
 pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
 use crate::privacy::MasterKeyFile;
+use crate::query_handlers::Handlers;
 use crate::recommend::AlsoBought;
 
 /// An event's entry in the cluster map.
@@ -74,6 +75,10 @@ pub trait Router: Send + Sync + 'static {
         None
     }
     fn customers(&self) -> Option<Arc<dyn CustomerService>> {
+        None
+    }
+    /// Returns the queries that this node answers.
+    fn query_handlers(&self) -> Option<&Handlers> {
         None
     }
     fn local_sales(&self) -> Option<&onsale_actors::Sales> {

@@ -109,7 +109,6 @@ impl State {
             Some(Finished {
                 period_ms: business.period_ms.clone(),
                 unsettled: business.unsettled.clone(),
-                checksum: summary.vault.mirror.checksum,
                 business: Arc::downgrade(business),
             })
         };

@@ -190,11 +190,11 @@ impl Meta {
         (wants_holds || self.kind == ChunkKind::Orders)
             && self.last >= from
             && query.to_ms.is_none_or(|to| self.first.at_ms < to)
-            && allowed.is_none_or(|sales| sales.iter().any(has_sale))
             && query.event.as_ref().is_none_or(has_sale)
             && query.partner.is_none_or(|partner| has(Tag::Partner(partner.0)))
             && query.buyer.is_none_or(|buyer| has(Tag::Buyer(buyer.0)))
             && query.id.is_none_or(has_id)
+            && allowed.is_none_or(|sales| sales.iter().any(has_sale))
     }
 
     pub fn encode(&self) -> Vec<u8> {

@@ -48,8 +48,8 @@ pub use worker::Worker;
 /// The interval between reads of the change feed. A hold that is placed and confirmed within it is written once.
 pub const TICK: Duration = Duration::from_millis(50);
 pub(crate) const TICKS_PER_S: u64 = 20;
-/// The maximum number of queued searches.
-const QUERIES_MAX: usize = 64;
+/// The maximum number of queued searches. A request makes one for each group.
+const QUERIES_MAX: usize = 512;
 
 #[derive(Clone, Debug)]
 pub struct Config {

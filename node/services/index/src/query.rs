@@ -53,12 +53,9 @@ pub struct Page {
 pub enum QueryError {
     #[error("too many searches are waiting; try again")]
     Busy,
-    #[error("this node's index has stopped. Use another node")]
+    #[error("the search index has stopped")]
     Stopped,
-    #[error(
-        "this node's index is unavailable, and the node tries to rebuild it every 30 seconds. \
-         Try again later or use another node"
-    )]
+    #[error("the search index is unavailable, and its node tries to rebuild it every 30 seconds. Try again later")]
     Unavailable,
     #[error("the page token is not valid. Use one from an earlier response")]
     PageToken,
@@ -86,7 +83,14 @@ impl Query {
         self.states.is_empty() || self.states.contains(&row.state)
     }
 
-    pub(super) fn limit(&self) -> usize {
+    /// Fails unless the page token is absent or well formed.
+    pub fn check_page_token(&self) -> Result<(), QueryError> {
+        let is_valid = self.page_token.as_deref().is_none_or(|it| crate::search::parse_token(it).is_some());
+        if is_valid { Ok(()) } else { Err(QueryError::PageToken) }
+    }
+
+    /// Returns the most rows of a page.
+    pub fn limit(&self) -> usize {
         match self.limit {
             0 => LIMIT_DEFAULT,
             limit => limit.min(LIMIT_MAX),

@@ -42,6 +42,11 @@ impl Row {
         self.order.map_or(self.hold.0, |order| order.0)
     }
 
+    /// Returns the token of a page that starts with this row. Tokens sort like their rows, and are valid on any node.
+    pub fn page_token(&self) -> String {
+        hex::encode(self.sort_key().to_bytes())
+    }
+
     pub(super) fn sort_key(&self) -> SortKey {
         SortKey { at_ms: self.at_ms, sale: self.sale.0, id: self.id() }
     }

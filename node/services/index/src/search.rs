@@ -114,7 +114,7 @@ impl Matches<'_> {
     }
 }
 
-fn parse_token(token: &str) -> Option<SortKey> {
+pub(super) fn parse_token(token: &str) -> Option<SortKey> {
     if token.len() != 64 || !token.is_ascii() {
         return None;
     }

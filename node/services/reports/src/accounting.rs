@@ -9,6 +9,7 @@ use onsale_api::table::{Cell, Column, Provenance, Row, Table};
 use onsale_core::ids::SaleId;
 
 use crate::EventFacts;
+use crate::revenue::add_revenue;
 
 /// A column's name, and the function that computes it.
 type Amount = (&'static str, fn(&Revenue) -> i64);
@@ -63,7 +64,7 @@ impl Accounting {
             };
             let row = self.rows.entry((day.currency, group));
             let (_, sum) = row.or_insert_with_key(|(_, group)| (first_cells(group, event), Revenue::default()));
-            add(sum, day.revenue);
+            add_revenue(sum, &day.revenue);
         }
     }
 
@@ -112,22 +113,5 @@ fn first_cells(group: &Group, event: &EventFacts) -> Row {
             Cell::text(event.zone.name()),
             Cell::text(event.event_id),
         ],
-    }
-}
-
-fn add(sum: &mut Revenue, more: Revenue) {
-    let add = |sum: &mut i64, more: i64| *sum = sum.wrapping_add(more);
-    add(&mut sum.tickets, more.tickets);
-    add(&mut sum.sales, more.sales);
-    add(&mut sum.refunds, more.refunds);
-    add(&mut sum.ticket_income, more.ticket_income);
-    add(&mut sum.fee_income, more.fee_income);
-    add(&mut sum.commission, more.commission);
-    add(&mut sum.platform_discounts, more.platform_discounts);
-    add(&mut sum.discounts, more.discounts);
-    add(&mut sum.voucher_change, more.voucher_change);
-    add(&mut sum.provider_fees, more.provider_fees);
-    for (rate, amount) in more.tax {
-        add(sum.tax.entry(rate).or_default(), amount);
     }
 }

@@ -5,12 +5,15 @@
 
 pub mod accounting;
 pub mod answers;
+pub mod buyers;
+pub mod daily;
 pub mod export;
 mod facts;
 pub mod lists;
 pub mod order_search;
 pub mod promo_codes;
 pub mod revenue;
+pub mod summary;
 pub mod tallies;
 mod xlsx;
 

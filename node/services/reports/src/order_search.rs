@@ -25,6 +25,8 @@ pub struct OrderSearch {
     filter: Filter,
     /// `None` for a reader without access to personal data.
     person: Option<PersonSearch>,
+    /// The only orders in which `person` can match. `None` if the index finds too many, so that each is checked.
+    with_person: Option<BTreeSet<u32>>,
     /// The text as an order ID, hold ID or buyer key.
     id: Option<u128>,
     seats: Vec<SeatRange>,
@@ -59,8 +61,10 @@ impl OrderSearch {
             .chain(sale.read_season_code(text).map(|(number, _)| number))
             .chain(TicketId::find_any(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));
+        let person = master.map(|master| PersonSearch::new(master, event_id, text));
         OrderSearch {
-            person: master.map(|master| PersonSearch::new(master, event_id, text)),
+            with_person: person.as_ref().and_then(|it| it.candidate_orders(sale)),
+            person,
             id: parse_partner_key("q", text).ok().filter(|id| *id != 0),
             seats: onsale_plan::names::resolve_all(map, text),
             sections: named_sections(map.sections.iter().map(|section| section.name.as_str()), text),
@@ -72,27 +76,31 @@ impl OrderSearch {
     /// Returns whether the search has to decrypt names, which makes each order much slower to check.
     pub fn decrypts(&self, sale: &Sale) -> bool {
         // An *unfolded* name is indexed only as it was typed, so finding another spelling requires decrypting it.
-        self.person.as_ref().is_some_and(PersonSearch::may_be_name)
+        self.with_person.is_none()
+            && self.person.as_ref().is_some_and(PersonSearch::may_be_name)
             && sale.vault().tagged(Tags::UNFOLDED, 0).next().is_some()
     }
 
     /// Returns whether the order with this zero-based number matches.
     pub fn matches(&self, sale: &Sale, number: u32) -> bool {
         let Some(order) = sale.nth_order(number).and_then(|id| sale.order(id)) else { return false };
-        let filter = &self.filter;
+        let (filter, text) = (&self.filter, self.filter.words.trim());
         filter.state.is_none_or(|state| state == order.state)
             && filter.partner.is_none_or(|id| id == order.partner.0)
             && filter.placed_ms.contains(&sale.date_of(order.placed_at_ms))
-            && (filter.words.trim().is_empty()
+            && (text.is_empty()
                 || self.numbers.contains(&number)
                 || self.matches_id_or_seat(&order)
-                || sale.order_references(order.id).any(|reference| reference.eq_ignore_ascii_case(filter.words.trim()))
+                || sale.order_references(order.id).any(|reference| reference.eq_ignore_ascii_case(text))
                 || self.matches_section(sale, &order)
                 || self.matches_person(sale, number, &order))
     }
 
     fn matches_person(&self, sale: &Sale, number: u32, order: &Order) -> bool {
         let Some(person) = &self.person else { return false };
+        if self.with_person.as_ref().is_some_and(|it| !it.contains(&number)) {
+            return false;
+        }
         let seats: usize = order.seats.as_slice().iter().map(|run| usize::from(run.count)).sum();
         // Returned tickets keep their positions in the order, so they count towards the positions to search.
         let returned = sale.after_sale_record(order.id).map_or(0, |record| record.gone.len());

@@ -1,4 +1,5 @@
-//! Sums one event's revenue by day. It works in small steps, so that the sale can keep selling in between.
+//! Sums one event's revenue by day from its orders and postings, for a period that its daily summary cannot answer. It
+//! works in small steps, so that the sale can keep selling in between.
 
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
@@ -12,6 +13,9 @@ use onsale_domain::money::{RevenueItem, RevenueLine};
 
 const DAY_MS: i64 = 86_400_000;
 
+/// Keyed by the venue's local date, in days since 1970, and by currency.
+pub(crate) type Days = BTreeMap<(i64, Currency), Revenue>;
+
 pub struct RevenueWalk {
     /// The times to report, oldest first, each with its time zone.
     parts: Vec<(Range<u64>, Zone)>,
@@ -19,8 +23,7 @@ pub struct RevenueWalk {
     period_ms: Range<u64>,
     /// The range of revenue records that are still to be read, and the number of ledger postings at the first step.
     progress: Option<(Range<u32>, u32)>,
-    /// Keyed by the venue's local date, in days since 1970, and by currency.
-    days: BTreeMap<(i64, Currency), Revenue>,
+    days: Days,
 }
 
 pub fn overlaps(period_ms: &Range<u64>, active_ms: &RangeInclusive<u64>) -> bool {
@@ -28,10 +31,6 @@ pub fn overlaps(period_ms: &Range<u64>, active_ms: &RangeInclusive<u64>) -> bool
 }
 
 impl RevenueWalk {
-    pub fn new(zone: Zone, period_ms: Range<u64>) -> RevenueWalk {
-        RevenueWalk::of_parts(vec![(period_ms, zone)])
-    }
-
     pub fn of_parts(parts: Vec<(Range<u64>, Zone)>) -> RevenueWalk {
         let ends = parts.first().zip(parts.last());
         RevenueWalk {
@@ -70,32 +69,60 @@ impl RevenueWalk {
     fn add(&mut self, line: RevenueLine) {
         let part = self.parts.iter().find(|(period, _)| period.contains(&line.at_ms));
         let Some((_, zone)) = part.filter(|_| line.at_ms < self.period_ms.end) else { return };
-        let day = zone.local(line.at_ms as i64).clock_ms().div_euclid(DAY_MS);
-        let revenue = self.days.entry((day, line.currency)).or_default();
-        let sum = match line.item {
-            RevenueItem::Sales => &mut revenue.sales,
-            RevenueItem::Refunds => &mut revenue.refunds,
-            RevenueItem::Tax { rate_ppm } => revenue.tax.entry(rate_ppm).or_default(),
-            RevenueItem::Organiser => &mut revenue.ticket_income,
-            RevenueItem::Fees => &mut revenue.fee_income,
-            RevenueItem::Commission => &mut revenue.commission,
-            RevenueItem::PlatformDiscounts => &mut revenue.platform_discounts,
-            RevenueItem::Discounts => &mut revenue.discounts,
-            RevenueItem::Vouchers => &mut revenue.voucher_change,
-            RevenueItem::ProviderFees => &mut revenue.provider_fees,
-            RevenueItem::Tickets => &mut revenue.tickets,
-        };
-        *sum = sum.wrapping_add(line.amount);
+        add_line(self.days.entry((local_day(zone, line.at_ms), line.currency)).or_default(), line);
     }
 
     pub fn finish(self) -> DailyRevenue {
-        let utc = Zone::default();
-        let days = self.days.into_iter().filter(|(_, revenue)| *revenue != Revenue::default());
-        let days = days.map(|((day, currency), revenue)| RevenueDay {
-            day: utc.civil(day * DAY_MS).date().to_string(),
-            currency: currency_name(currency),
-            revenue,
-        });
-        DailyRevenue { days: days.collect() }
+        into_daily_revenue(self.days)
     }
+}
+
+/// Returns the local date, in days since 1970.
+pub(crate) fn local_day(zone: &Zone, at_ms: u64) -> i64 {
+    zone.local(at_ms as i64).clock_ms().div_euclid(DAY_MS)
+}
+
+pub(crate) fn add_line(revenue: &mut Revenue, line: RevenueLine) {
+    let sum = match line.item {
+        RevenueItem::Sales => &mut revenue.sales,
+        RevenueItem::Refunds => &mut revenue.refunds,
+        RevenueItem::Tax { rate_ppm } => revenue.tax.entry(rate_ppm).or_default(),
+        RevenueItem::Organiser => &mut revenue.ticket_income,
+        RevenueItem::Fees => &mut revenue.fee_income,
+        RevenueItem::Commission => &mut revenue.commission,
+        RevenueItem::PlatformDiscounts => &mut revenue.platform_discounts,
+        RevenueItem::Discounts => &mut revenue.discounts,
+        RevenueItem::Vouchers => &mut revenue.voucher_change,
+        RevenueItem::ProviderFees => &mut revenue.provider_fees,
+        RevenueItem::Tickets => &mut revenue.tickets,
+    };
+    *sum = sum.wrapping_add(line.amount);
+}
+
+pub(crate) fn add_revenue(sum: &mut Revenue, more: &Revenue) {
+    let add = |sum: &mut i64, more: i64| *sum = sum.wrapping_add(more);
+    add(&mut sum.tickets, more.tickets);
+    add(&mut sum.sales, more.sales);
+    add(&mut sum.refunds, more.refunds);
+    add(&mut sum.ticket_income, more.ticket_income);
+    add(&mut sum.fee_income, more.fee_income);
+    add(&mut sum.commission, more.commission);
+    add(&mut sum.platform_discounts, more.platform_discounts);
+    add(&mut sum.discounts, more.discounts);
+    add(&mut sum.voucher_change, more.voucher_change);
+    add(&mut sum.provider_fees, more.provider_fees);
+    for (&rate, &amount) in &more.tax {
+        add(sum.tax.entry(rate).or_default(), amount);
+    }
+}
+
+pub(crate) fn into_daily_revenue(days: Days) -> DailyRevenue {
+    let utc = Zone::default();
+    let days = days.into_iter().filter(|(_, revenue)| *revenue != Revenue::default());
+    let days = days.map(|((day, currency), revenue)| RevenueDay {
+        day: utc.civil(day * DAY_MS).date().to_string(),
+        currency: currency_name(currency),
+        revenue,
+    });
+    DailyRevenue { days: days.collect() }
 }

@@ -13,8 +13,9 @@ use onsale_api::reports::Step;
 use onsale_api::table::Kind::{Count, Money, Share, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Row};
 use onsale_core::ids::PartnerId;
+use serde::{Deserialize, Serialize};
 
-pub use self::people::{Entries, Funnel, ReturningBuyers};
+pub use self::people::{Entries, Funnel};
 pub use self::places::{HeatMap, Prices, Sections};
 use crate::{EventFacts, OrderFacts};
 
@@ -234,7 +235,7 @@ impl Tally for Refunds {
 
 /// The numbers of tickets and seats sold in each week before the event. Week 0 covers the last seven days, and any
 /// sales after the start.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct WeeklySales(BTreeMap<i64, (u64, u64)>);
 
 impl Tally for WeeklySales {

@@ -22,7 +22,7 @@ fn set_email(sale: &TestSale, order: &Bytes, mail: &str) {
 /// Returns each order's number, how it ended, and the position of the ticket that was given to this address (or 0).
 fn list(sale: &TestSale, mail: &str) -> Vec<(u32, OrderEnding, u32)> {
     let person = Some(pb::Person { known_by: Some(pb::person::KnownBy::Mail(mail.into())), is_verified: false });
-    let request = pb::ListOrdersRequest { person };
+    let request = pb::ListOrdersRequest { person, allows_partial: false };
     let orders = rpc!(sale, AfterSale.list_orders, request).unwrap().orders;
     Vec::from_iter(orders.into_iter().map(|listed| {
         let order = listed.order.unwrap();

@@ -91,6 +91,11 @@ impl TestNode {
     }
 
     pub fn start_with(adjust: fn(&mut Config)) -> TestNode {
+        TestNode::start_first_of(1, adjust)
+    }
+
+    /// Starts a cluster, of which the helpers call only the first node.
+    pub fn start_first_of(nodes: usize, adjust: fn(&mut Config)) -> TestNode {
         let keys_url = start_issuer();
         // Buyers have no email address by default, so nothing is written to this directory.
         let post = concat!(
@@ -114,7 +119,7 @@ impl TestNode {
         base.notifications.allow_private = vec!["127.0.0.1".into()];
         base.node.site = "west".into();
         adjust(&mut base);
-        let local = start(1, base);
+        let local = start(nodes, base);
         let runtime = Runtime::new().unwrap();
         let address = format!("http://{}", local.nodes()[0].partner_address);
         let endpoint = Endpoint::from_shared(address).unwrap();

@@ -15,7 +15,9 @@ use onsale_domain::administration::import::Record;
 use onsale_domain::command::Service;
 use onsale_domain::customers::NodeCall;
 use onsale_domain::protocol::Status;
+use onsale_engine::query::{Query, Share};
 use onsale_units::{Message, message};
+use serde::{Deserialize, Serialize};
 
 use super::POLL_INTERVAL;
 use crate::EventAdmin;
@@ -25,6 +27,17 @@ const NAMED_ORDERS_MAX: usize = 10;
 pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::list_imports);
     routes.add(EventAdmin::undo_import);
+    routes.add_query(EventAdmin::list_used_orders);
+}
+
+#[derive(Serialize, Deserialize)]
+struct ListUsedOrders {
+    import: u128,
+}
+
+impl Query for ListUsedOrders {
+    const NAME: &'static str = "events.list_used_orders";
+    type Part = Vec<String>;
 }
 
 fn already_used(detail: impl Into<Message>) -> Refusal {
@@ -90,14 +103,22 @@ impl EventAdmin {
         Ok(record.ok_or_else(|| Problem::new(Reason::UnknownPath, message!("import.undo_unknown")))?)
     }
 
-    /// Fails, naming the orders, if imported ones have been used. It needs a local replica to tell.
+    async fn list_used_orders(&self, query: &ListUsedOrders, share: &Share) -> Answer<Vec<String>> {
+        let (id, mut numbers) = (query.import, Vec::new());
+        for replica in &share.events {
+            let read = self.node.read(replica, move |sale, _| {
+                let orders = sale.used_orders_of_import(id).take(NAMED_ORDERS_MAX);
+                Vec::from_iter(orders.filter_map(|it| Some(sale.order_history(it)?.number.to_string())))
+            });
+            numbers.extend(read.await?);
+        }
+        Ok(numbers)
+    }
+
+    /// Fails, naming the orders, if imported ones have been used.
     async fn check_orders_unused(&self, event_id: SaleId, id: u128) -> Answer<()> {
-        let Ok(replica) = self.node.replica(event_id) else { return Ok(()) };
-        let numbers = self.node.read(&replica, move |sale, _| {
-            let orders = sale.used_orders_of_import(id).take(NAMED_ORDERS_MAX);
-            Vec::from_iter(orders.filter_map(|it| Some(sale.order_history(it)?.number.to_string())))
-        });
-        let numbers = numbers.await?;
+        let found = self.node.queries().ask(ListUsedOrders { import: id }, vec![event_id]).await?;
+        let numbers = found.parts.concat();
         if numbers.is_empty() {
             return Ok(());
         }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryFutureExt as _};
+use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
@@ -15,28 +16,60 @@ use onsale_api::requests::BindAccounts;
 use onsale_core::ids::SaleId;
 use onsale_core::orders::ChargeDisposition;
 use onsale_domain::Sale;
+use onsale_engine::query::{Freshness, Query, Share};
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{BindPaymentAccounts, PutPaymentAccount};
+use serde::{Deserialize, Serialize};
 
 use super::is_operator;
 use crate::MoneyAdmin;
-use crate::till::events::read;
+use crate::till::events::{read, read_share};
 
 pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_event_accounts);
     routes.add(MoneyAdmin::bind_event_accounts);
+    routes.add_query(MoneyAdmin::usage_in_group);
+}
+
+/// Returns an account's usage in each event that has used it.
+#[derive(Serialize, Deserialize)]
+struct ListUsage {
+    account: String,
+}
+
+impl Query for ListUsage {
+    const NAME: &'static str = "money.account_usage";
+    type Part = Vec<(u64, AccountUsage)>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
 }
 
 impl MoneyAdmin {
-    async fn event_accounts(&self, event_id: SaleId, caller: &Caller) -> Answer<EventAccounts> {
+    /// Returns the usage of an event's accounts, after it has recorded who holds them.
+    async fn event_usage(&self, replica: &SaleHandle) -> Answer<BTreeMap<String, AccountUsage>> {
         // `|_| false` leaves an archived event unread.
-        let usage = read(&self.node, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
+        let usage = read(&self.node, replica, |_| false, |sale, _| usage_by_account(sale)).await?;
         // An account is deleted, or its fee changed, only after this has run for its events.
         if usage.is_empty() {
-            self.record_earlier_holders(event_id).await?;
+            self.record_earlier_holders(replica.id()).await?;
         } else {
-            self.record_holders(event_id).await?;
+            self.record_holders(replica.id()).await?;
         }
+        Ok(usage)
+    }
+
+    async fn usage_in_group(&self, query: &ListUsage, share: &Share) -> Answer<Vec<(u64, AccountUsage)>> {
+        let found = read_share(share, move |replica| {
+            self.event_usage(replica).map_ok(move |usage| (replica.id().0, usage)).boxed()
+        });
+        let found = found.await?.into_iter();
+        Ok(found.filter_map(|(event_id, mut usage)| Some((event_id, usage.remove(&query.account)?))).collect())
+    }
+
+    async fn event_accounts(&self, event_id: SaleId, caller: &Caller) -> Answer<EventAccounts> {
+        let usage = self.event_usage(&self.node.fresh_replica(event_id).await?).await?;
         let organiser = self.node.event_entry(event_id)?.organiser;
         let accounts = self.node.providers().of_event(event_id);
         Ok(EventAccounts {
@@ -51,7 +84,6 @@ impl MoneyAdmin {
     /// Returns an account's usage in each event that has used it, and the events that could not be asked.
     pub(super) async fn usage_by_event(
         &self,
-        call: &Call,
         account: &PutPaymentAccount,
     ) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
         let map = self.node.map();
@@ -60,24 +92,16 @@ impl MoneyAdmin {
             .values()
             .filter(|it| it.state != onsale_map::SaleState::Reserved)
             .filter(|it| it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id))
-            .cloned()
+            .map(|it| SaleId(it.sale_id))
             .collect();
-        let (results, unavailable) = self
-            .query_each_event(call, &events, "payment-accounts", |event_id| {
-                self.event_accounts(event_id, &call.caller).boxed()
-            })
-            .await?;
-        let usages = results.into_iter().filter_map(|mut it| it.usage.remove(&account.name));
-        Ok((usages.collect(), unavailable.iter().map(|it| it.event_id).collect()))
+        let gathered = self.node.queries().ask(ListUsage { account: account.name.clone() }, events).await?;
+        let usages = BTreeMap::from_iter(gathered.parts.into_iter().flatten());
+        Ok((usages.into_values().collect(), gathered.missing.events.iter().map(|id| id.0).collect()))
     }
 
     /// Adds up what still depends on an account, in all events that could have used it.
-    pub(super) async fn account_usage(
-        &self,
-        call: &Call,
-        account: &PutPaymentAccount,
-    ) -> Result<AccountRemoval, Problem> {
-        let (usages, unavailable_events) = self.usage_by_event(call, account).await?;
+    pub(super) async fn account_usage(&self, account: &PutPaymentAccount) -> Result<AccountRemoval, Problem> {
+        let (usages, unavailable_events) = self.usage_by_event(account).await?;
         let map = self.node.map();
         // The map holds the unmatched payments for events that no longer exist.
         let unmatched = map.unmatched_payments.keys().filter(|id| id.provider == account.name).count() as u64;

@@ -3,9 +3,11 @@
 //! Money that no payment provider collected cannot be refunded automatically. The sale records it as a *debt* of the
 //! partner (the seller) that took it, until a clerk pays the buyer.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
+use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
 use onsale_admin::commands::seller;
 use onsale_admin::routes::{Call, Routes};
@@ -25,9 +27,11 @@ use onsale_domain::command::Service;
 use onsale_domain::money::Creditor;
 use onsale_domain::orders::till::counter_of;
 use onsale_domain::orders::vault::{DisclosureKind, Envelope};
+use onsale_engine::query::{Freshness, Query, Share, wire};
 use onsale_units::message;
+use serde::{Deserialize, Serialize};
 
-use crate::till::events::{read, till_event};
+use crate::till::events::{read, read_share, till_event, till_events};
 use crate::{MoneyAdmin, currency};
 
 const LISTED_MAX: usize = 1_000;
@@ -37,6 +41,23 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::list_event_refunds_owed);
     routes.add(MoneyAdmin::get_refund_owed);
     routes.add(MoneyAdmin::pay_refund_owed);
+    routes.add_query(MoneyAdmin::refunds_owed_in_group);
+}
+
+/// Returns the refunds of each event that owes any.
+#[derive(Serialize, Deserialize)]
+struct ListOwed {
+    #[serde(with = "wire::caller")]
+    caller: Caller,
+}
+
+impl Query for ListOwed {
+    const NAME: &'static str = "money.refunds_owed";
+    type Part = Vec<EventRefundsOwed>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
 }
 
 impl MoneyAdmin {
@@ -45,7 +66,7 @@ impl MoneyAdmin {
         call: &Call,
         ListEventRefundsOwed { event_id }: ListEventRefundsOwed,
     ) -> Answer<EventRefundsOwed> {
-        owed_in(&self.node, &call.caller, event_id).await
+        owed_in(&self.node, &call.caller, &self.node.fresh_replica(event_id).await?).await
     }
 
     async fn get_refund_owed(
@@ -56,17 +77,22 @@ impl MoneyAdmin {
         payable(&self.node, &call.caller, event_id, order).await
     }
 
-    /// Lists the refunds owed in all of the caller's events, asking each event's leader.
+    /// Lists the refunds owed in all of the caller's events, as their leaders have them.
     async fn list_refunds_owed(&self, call: &Call, _: ListRefundsOwed) -> Answer<RefundsOwed> {
         let (node, caller) = (&*self.node, &call.caller);
         // A finished event owes nothing.
-        let (router, future) = (node.router().as_ref(), node.now_ms()..u64::MAX);
-        let active = onsale_engine::account::active_events(router, caller.organiser.as_deref(), future, None).await;
-        let events = node.select_events(caller, |index, own| active.unwrap_or_else(|| index.all(own)));
-        let (mut events, unavailable) =
-            self.query_each_event(call, &events, "refunds-owed", move |id| owed_in(node, caller, id).boxed()).await?;
+        let active = node.queries().active_events(caller.organiser.as_deref(), node.now_ms()..u64::MAX, None).await;
+        let visible = Vec::from_iter(node.select_events(caller, |_, _| active).iter().map(|it| SaleId(it.sale_id)));
+        let gathered = node.queries().ask(ListOwed { caller: caller.clone() }, visible).await?;
+        let mut events = Vec::from_iter(gathered.parts.into_iter().flatten());
+        events.sort_by_key(|it| Reverse(it.event.event_id));
+        Ok(RefundsOwed { events, unavailable: till_events(node, &gathered.missing.events) })
+    }
+
+    async fn refunds_owed_in_group(&self, query: &ListOwed, share: &Share) -> Answer<Vec<EventRefundsOwed>> {
+        let mut events = read_share(share, move |replica| owed_in(&self.node, &query.caller, replica).boxed()).await?;
         events.retain(|event| event.count > 0);
-        Ok(RefundsOwed { events, unavailable })
+        Ok(events)
     }
 
     /// Records that the caller has paid an order's refund to the buyer.
@@ -97,8 +123,8 @@ impl MoneyAdmin {
 }
 
 /// Lists the refunds that the caller can pay out in one event.
-async fn owed_in(node: &LocalNode, caller: &Caller, event_id: SaleId) -> Answer<EventRefundsOwed> {
-    let (own_partner, scope) = (seller(caller).0, node.order_scope(caller));
+async fn owed_in(node: &LocalNode, caller: &Caller, replica: &SaleHandle) -> Answer<EventRefundsOwed> {
+    let (event_id, own_partner, scope) = (replica.id(), seller(caller).0, node.order_scope(caller));
     let select = move |sale: &Sale, _: u64| {
         let sees_only_own_orders = scope.is_some_and(|scope| scope.is_confined(sale));
         collect_refunds(sale, |order, partner| {
@@ -118,7 +144,7 @@ async fn owed_in(node: &LocalNode, caller: &Caller, event_id: SaleId) -> Answer<
         })
     };
     // An event is not archived while it owes refunds, so `|_| false` skips an archived one.
-    let (mut owed, contacts) = read(node, event_id, |_| false, select).await?;
+    let (mut owed, contacts) = read(node, replica, |_| false, select).await?;
     owed.event = till_event(node, event_id)?;
     let decryptor = node.decryptor(event_id).masked_if(!caller.role.may(Right::ReadPersonal));
     if !decryptor.is_masked() && contacts.iter().any(Option::is_some) {

@@ -1,24 +1,20 @@
-//! Runs a read on each of a caller's events at its leader, which may be another node. An archived event is loaded only
-//! if its summary shows that it is relevant.
+//! Reads the counter's records in one event, or in each event of a query's share. An archived event is loaded only if
+//! its summary shows that it is relevant.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use futures::future::{BoxFuture, join_all};
+use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
-use onsale_admin::routes::Call;
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::money::till::TillEvent;
 use onsale_api::problem::Problem;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_engine::archive::ArchiveSummary;
-use onsale_map::SaleEntry;
-use serde::de::DeserializeOwned;
-
-use crate::MoneyAdmin;
+use onsale_engine::query::Share;
 
 const CONCURRENCY: usize = 16;
-const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) fn till_event(node: &LocalNode, event_id: SaleId) -> Result<TillEvent, Problem> {
     let entry = node.event_entry(event_id)?;
@@ -31,59 +27,39 @@ pub(crate) fn till_event(node: &LocalNode, event_id: SaleId) -> Result<TillEvent
     })
 }
 
-impl MoneyAdmin {
-    /// Calls `local` for each event, or requests `/v1/events/{id}/{route}` from its leader if that is another node.
-    /// Returns the results, and the events that are unavailable.
-    pub(crate) async fn query_each_event<'a, T: DeserializeOwned>(
-        &self,
-        call: &Call,
-        events: &[SaleEntry],
-        route: &str,
-        local: impl Fn(SaleId) -> BoxFuture<'a, Answer<T>>,
-    ) -> Result<(Vec<T>, Vec<TillEvent>), Problem> {
-        let (mut all, mut unavailable) = (Vec::new(), Vec::new());
-        for chunk in events.chunks(CONCURRENCY) {
-            let mut reads = Vec::new();
-            for event in chunk {
-                reads.push(self.read_event(call, event, route, local(SaleId(event.sale_id))));
-            }
-            for (event, read) in chunk.iter().zip(join_all(reads).await) {
-                match read? {
-                    Some(found) => all.push(found),
-                    None => unavailable.push(till_event(&self.node, SaleId(event.sale_id))?),
-                }
-            }
-        }
-        Ok((all, unavailable))
-    }
-
-    /// Returns `None` if the event is unavailable.
-    async fn read_event<T: DeserializeOwned>(
-        &self,
-        call: &Call,
-        event: &SaleEntry,
-        route: &str,
-        local: BoxFuture<'_, Answer<T>>,
-    ) -> Result<Option<T>, Problem> {
-        let address = match local.await {
-            Ok(found) => return Ok(Some(found)),
-            Err(Refusal::Problem(problem)) if problem.status >= 500 => return Ok(None),
-            Err(Refusal::Problem(problem)) => return Err(problem.with("event_id", event.sale_id)),
-            Err(Refusal::Elsewhere { address, .. }) => address,
-        };
-        let path = format!("/v1/events/{}/{route}", event.sale_id);
-        Ok(self.node.parts.forward.get_json(&address, &path, call.credentials.clone(), REMOTE_TIMEOUT).await)
-    }
+/// Describes the events, newest first. One that has just been deleted is left out.
+pub(crate) fn till_events(node: &LocalNode, ids: &BTreeSet<SaleId>) -> Vec<TillEvent> {
+    ids.iter().rev().filter_map(|id| till_event(node, *id).ok()).collect()
 }
 
-/// Reads an event at its leader. For an archived event, returns the default unless `is_relevant` accepts its summary.
+/// Runs `read` for each event of a share. One that cannot be read now, such as a frozen one, is reported as missing.
+pub(crate) async fn read_share<'a, T: Send>(
+    share: &'a Share,
+    read: impl Fn(&'a SaleHandle) -> BoxFuture<'a, Answer<T>> + Send + Sync,
+) -> Answer<Vec<T>> {
+    let mut all = Vec::new();
+    for chunk in share.events.chunks(CONCURRENCY) {
+        let reads = Vec::from_iter(chunk.iter().map(&read));
+        let results = join_all(reads).await;
+        for (replica, result) in chunk.iter().zip(results) {
+            match result {
+                Ok(found) => all.push(found),
+                Err(Refusal::Problem(problem)) if problem.status >= 500 => share.skip(replica.id()),
+                Err(Refusal::Problem(problem)) => return Err(problem.with("event_id", replica.id()).into()),
+                Err(elsewhere) => return Err(elsewhere),
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// Reads an event. For an archived one, returns the default unless `is_relevant` accepts its summary.
 pub(crate) async fn read<T: Default + Send + 'static>(
     node: &LocalNode,
-    event_id: SaleId,
+    replica: &SaleHandle,
     is_relevant: impl FnOnce(&ArchiveSummary) -> bool + Send + 'static,
     read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
 ) -> Answer<T> {
     let if_archived = move |summary: &ArchiveSummary| (!is_relevant(summary)).then(T::default);
-    let replica = node.fresh_replica(event_id).await?;
     replica.read_or_cached(read, if_archived).await.map_err(|failure| node.read_failed(failure))
 }

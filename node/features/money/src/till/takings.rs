@@ -3,8 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use futures::FutureExt as _;
+use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
@@ -15,15 +17,18 @@ use onsale_api::operations::money::till::{
 use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
-use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::ids::{OrderId, PartnerId};
 use onsale_domain::Sale;
 use onsale_domain::box_office::tills::Session;
 use onsale_domain::money::ledger::{Account, Cause};
 use onsale_domain::orders::till::{Purpose, TillEntry, counter_of};
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::query::{Freshness, Query, Share, wire};
+use onsale_reports::summary::Summary;
+use serde::{Deserialize, Serialize};
 
 use super::clerk_name;
-use super::events::{read, till_event};
+use super::events::{read, read_share, till_event, till_events};
 use crate::{MoneyAdmin, currency};
 
 const PAYMENTS_MAX: usize = 500;
@@ -33,10 +38,54 @@ const SLACK_MS: u64 = 3_600_000;
 pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_takings);
     routes.add(MoneyAdmin::get_event_takings);
+    routes.add_query(MoneyAdmin::takings_in_group);
+}
+
+/// Returns the takings of each event that has any.
+#[derive(Serialize, Deserialize)]
+struct ListTakings {
+    #[serde(with = "wire::caller")]
+    caller: Caller,
+    query: TakingsQuery,
+    #[serde(with = "wire::stored")]
+    session: Option<Arc<Session>>,
+    /// Contains all wanted entries, in any time zone.
+    period_ms: Range<u64>,
+}
+
+impl Query for ListTakings {
+    const NAME: &'static str = "money.takings";
+    type Part = Vec<EventTakings>;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
+}
+
+/// The times of an event's first and last till entry, by which most events are skipped without waking their actors.
+#[derive(Clone, Default)]
+struct TillPeriod(Option<(u64, u64)>);
+
+impl Summary for TillPeriod {
+    fn begin(&mut self, _: &Sale) {
+        self.0 = None;
+    }
+
+    fn step(&mut self, sale: &Sale, _: u32) -> bool {
+        for at_ms in sale.all_till_entries().map(|entry| sale.date_of(entry.at_ms)) {
+            let (first_ms, last_ms) = self.0.unwrap_or((at_ms, at_ms));
+            self.0 = Some((first_ms.min(at_ms), last_ms.max(at_ms)));
+        }
+        true
+    }
+
+    fn size_bytes(&self) -> usize {
+        size_of::<TillPeriod>()
+    }
 }
 
 impl MoneyAdmin {
-    /// Returns the takings of all of the caller's events, asking each event's leader.
+    /// Returns the takings of all of the caller's events, as their leaders have them.
     pub(super) async fn all_takings(&self, call: &Call, query: &TakingsQuery) -> Answer<Takings> {
         let (node, caller) = (&*self.node, &call.caller);
         let (mut period_ms, own) = (query.period().at(&Zone::default())?, caller.organiser.as_deref());
@@ -48,20 +97,35 @@ impl MoneyAdmin {
             (session, organiser) = (Some(till.session), till.organiser);
         }
         let period_ms = onsale_engine::timeline::in_any_zone(period_ms);
-        let active = onsale_engine::account::active_events(node.router().as_ref(), own, period_ms, None).await;
-        let mut events = {
-            let index = node.event_index();
-            index.newest_first(active.unwrap_or_else(|| index.all(own)))
-        };
-        events.retain(|event| organiser.is_empty() || event.has_belonged_to(&organiser));
-        let session = session.as_deref();
-        let params = serde_urlencoded::to_string(query).expect("the query has only strings");
-        let route = format!("takings?{params}");
-        let (mut events, unavailable) = self
-            .query_each_event(call, &events, &route, move |id| event_takings(node, caller, id, query, session).boxed())
-            .await?;
-        events.retain(|event| !event.totals.is_empty());
-        Ok(Takings { events, unavailable })
+        let mut events = node.queries().active_events(own, period_ms.clone(), None).await;
+        let map = node.map();
+        events
+            .retain(|id| organiser.is_empty() || map.sales.get(&id.0).is_some_and(|it| it.has_belonged_to(&organiser)));
+        // A session's ID selects its entries, whatever their times.
+        let period_ms = if session.is_some() { 0..u64::MAX } else { period_ms };
+        let takings = ListTakings { caller: caller.clone(), query: query.clone(), session, period_ms };
+        let gathered = node.queries().ask(takings, events).await?;
+        let mut events = Vec::from_iter(gathered.parts.into_iter().flatten());
+        events.sort_by_key(|it| Reverse(it.event.event_id));
+        Ok(Takings { events, unavailable: till_events(node, &gathered.missing.events) })
+    }
+
+    async fn takings_in_group(&self, takings: &ListTakings, share: &Share) -> Answer<Vec<EventTakings>> {
+        let found = read_share(share, move |replica| self.takings_if_any(takings, replica).boxed()).await?;
+        Ok(found.into_iter().flatten().collect())
+    }
+
+    async fn takings_if_any(&self, takings: &ListTakings, replica: &SaleHandle) -> Answer<Option<EventTakings>> {
+        let ListTakings { caller, query, session, period_ms } = takings;
+        // An archived event has these times in its own summary.
+        if !replica.is_archived() {
+            let used = self.node.summary(replica, TillPeriod::default()).await?;
+            if used.0.is_none_or(|(first_ms, last_ms)| last_ms < period_ms.start || period_ms.end <= first_ms) {
+                return Ok(None);
+            }
+        }
+        let found = Box::pin(event_takings(&self.node, caller, replica, query, session.as_deref())).await?;
+        Ok((!found.totals.is_empty()).then_some(found))
     }
 
     async fn get_event_takings(
@@ -74,7 +138,8 @@ impl MoneyAdmin {
             let organiser = self.node.event_entry(event_id)?.organiser;
             session = Some(self.find_till_from(&call.caller, &organiser, id).await?.session);
         }
-        event_takings(&self.node, &call.caller, event_id, &query, session.as_deref()).await
+        let replica = self.node.fresh_replica(event_id).await?;
+        event_takings(&self.node, &call.caller, &replica, &query, session.as_deref()).await
     }
 
     async fn get_takings(&self, call: &Call, GetTakings { query }: GetTakings) -> Answer<Takings> {
@@ -85,10 +150,11 @@ impl MoneyAdmin {
 async fn event_takings(
     node: &LocalNode,
     caller: &Caller,
-    event_id: SaleId,
+    replica: &SaleHandle,
     query: &TakingsQuery,
     till: Option<&Session>,
 ) -> Answer<EventTakings> {
+    let event_id = replica.id();
     let (session, event) = (query.session()?, node.event_entry(event_id)?);
     let organiser = caller.organiser.clone();
     // A session's entries are its own, even if the event has moved since.
@@ -125,7 +191,7 @@ async fn event_takings(
         let wanted = sale.all_till_entries().filter(|it| is_wanted(it, sale.date_of(it.at_ms)));
         add_up(sale, &select(wanted, ranks), is_visible)
     };
-    let mut takings = read(node, event_id, is_relevant, sum).await?;
+    let mut takings = read(node, replica, is_relevant, sum).await?;
     takings.event = till_event(node, event_id)?;
     for total in &mut takings.totals {
         total.clerk = clerk_name(node, &total.key_id);
@@ -233,6 +299,7 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bo
 
 #[cfg(test)]
 mod tests {
+    use onsale_core::ids::SaleId;
     use onsale_domain::box_office::tills::{Action, Step};
     use onsale_domain::orders::till::Tender;
 

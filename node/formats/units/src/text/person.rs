@@ -106,6 +106,15 @@ impl<T: PartialEq> Terms<T> {
         found
     }
 
+    /// Returns terms of which every matching text has at least one. They are the rarest according to `count`.
+    pub fn rarest(&self, count: impl Fn(&T) -> usize) -> Vec<&T> {
+        let words = self
+            .0
+            .iter()
+            .map(|word| Vec::from_iter(word.iter().filter_map(|terms| terms.iter().min_by_key(|&term| count(term)))));
+        words.min_by_key(|terms| terms.iter().map(|&term| count(term)).sum::<usize>()).unwrap_or_default()
+    }
+
     /// Returns whether every word has a reading among the indexed terms.
     pub fn are_in(&self, indexed: &[T]) -> bool {
         let is_indexed = |terms: &Vec<T>| terms.iter().all(|term| indexed.contains(term));

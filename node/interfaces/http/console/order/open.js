@@ -9,14 +9,16 @@ import { openContactDialog } from "./buyer.js";
 
 const SHOWN_MAX = 10;
 
+/** @type {Api["OpenOrders"]} */
+export const NO_OPEN_ORDERS = { orders: [], events_elsewhere: 0 };
+
 /**
  * @param {Page} page
  * @param {string} [q]
  */
 export async function openOrders({ event, signal, may }, q) {
-  if (!may("orders:read") || !may("staff")) return [];
-  const { orders } = await get(withQuery("/v1/open-orders", { event: event?.event_id, q }), signal);
-  return orders;
+  if (!may("orders:read") || !may("staff")) return NO_OPEN_ORDERS;
+  return get(withQuery("/v1/open-orders", { event: event?.event_id, q }), signal);
 }
 
 /** @param {Api["OpenOrder"]} order */

@@ -37,7 +37,11 @@ export async function open(page) {
 
   const { q, status, page: start } = page.params;
   const path = /** @type {const} */ (`/v1/events/${plan.event_id}/members`);
-  const { members, next_page } = await get(withQuery(path, { q, status, page: start }), page.signal);
+  let { members, next_page } = await get(withQuery(path, { q, status, page: start }), page.signal);
+  // The search for a part of a word reads only some of the members in one request.
+  while (members.length === 0 && next_page) {
+    ({ members, next_page } = await get(withQuery(path, { q, status, page: next_page }), page.signal));
+  }
   const [here, event, label] = [`#/members/${plan.event_id}`, `#/events/${plan.event_id}`, t("members.search")];
   const past = mayManage && (await get(`/v1/events/${plan.event_id}/imports`, page.signal));
   const download = async () => saveFile("members.csv", await getFile(withQuery(`${path}/export`, { q, status })));

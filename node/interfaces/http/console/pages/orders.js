@@ -5,7 +5,7 @@ import { action, formDialog, isUnknownOutcome, notify, retryError, submit } from
 import { empty } from "../components.js";
 import { bar, card, check, field, fill, h, input, link, mutedText, select } from "../dom.js";
 import { knownReading, readingsOf } from "../door/reader.js";
-import { openOrderCards, openOrders } from "../order/open.js";
+import { NO_OPEN_ORDERS, openOrderCards, openOrders } from "../order/open.js";
 import { reasonField } from "../refund/parts.js";
 import { exportLinks, records, reportTable, table } from "../table.js";
 import { browserZone, money, t, timeElement, word } from "../text.js";
@@ -103,7 +103,10 @@ export async function open(page) {
   const { page: start, ...query } = params;
   const filter = { ...withDays(query, page.zone ?? browserZone), q: params.q && withSeatLabel(params.q), event };
   const found = await get(withQuery("/v1/reports/orders", { ...filter, page: start }), signal);
-  const waiting = start || params.state || params.from || params.until ? [] : await openOrders(page, params.q);
+  const unsettled =
+    start || params.state || params.from || params.until ? NO_OPEN_ORDERS : await openOrders(page, params.q);
+  const waiting = unsettled.orders;
+  const missing = Math.max(found.about.events_elsewhere, unsettled.events_elsewhere);
   const list = h("div");
   /** @type {string[]} */
   let names = JSON.parse(localStorage.getItem("onsale-columns") ?? "null") ?? DEFAULT_COLUMNS;
@@ -164,6 +167,7 @@ export async function open(page) {
       ),
     ),
     event && page.may("staff") && (await Promise.all([unusualOrdersCard(page), undelivered(page)])),
+    missing > 0 && mutedText(t("elsewhere", { count: missing })),
     openOrderCards(page, waiting),
     (found.rows.length > 0 || found.next_page || waiting.length === 0) &&
       card(
@@ -184,7 +188,6 @@ export async function open(page) {
           : Object.keys(params).length > 0 || found.next_page
             ? empty("search", t(found.next_page ? "orders.none.yet" : "orders.none"), t("orders.examples"))
             : empty("receipt", t("orders.empty"), t("orders.empty.hint")),
-        found.about.events_elsewhere > 0 && mutedText(t("elsewhere", { count: found.about.events_elsewhere })),
         bar(
           found.next_page && link(t("next"), withQuery(href, { ...query, page: found.next_page }), "button"),
           event &&

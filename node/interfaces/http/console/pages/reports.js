@@ -140,7 +140,8 @@ async function reportView(page, name) {
       ? "/v1/reports/returning-buyers"
       : /** @type {const} */ (`${page.path}/reports/${name}`);
   const names = (name === "returning-buyers" && page.may("personal:read")) || undefined;
-  const report = await get(withQuery(path, { step, compare, until, names }), signal);
+  const page_size = name === "returning-buyers" ? ROWS_SHOWN : undefined;
+  const report = await get(withQuery(path, { step, compare, until, names, page_size }), signal);
   /**
    * @param {string} parameter
    * @param {(string | number)[][]} options

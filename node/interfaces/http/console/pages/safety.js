@@ -12,13 +12,6 @@ import { detail, t } from "../text.js";
 /** @param {string} message A message of the API, which starts in lower case. */
 const sentence = (message) => detail(message).replace(/^./, (first) => first.toUpperCase());
 
-/** @param {AbortSignal} signal */
-async function unsafeSettings(signal) {
-  const { settings, events_elsewhere } = await get("/v1/unsafe-settings", signal);
-  for (const id of events_elsewhere) settings.push(...(await get(`/v1/events/${id}/unsafe-settings`, signal)).settings);
-  return settings;
-}
-
 /**
  * Returns the button that fixes settings of one kind.
  * @param {Page} page
@@ -43,9 +36,10 @@ function fixButton(page, label, settings) {
 /** @param {Page} page */
 export async function open(page) {
   page.heading({ subtitle: t("safety.subtitle") });
-  const settings = await unsafeSettings(page.signal);
-  if (!settings.length) return empty("check", t("safety.none"), t("safety.none.hint"));
-  return [...new Set(settings.map(({ kind }) => kind))].map((kind) => {
+  const { settings, events_elsewhere } = await get("/v1/unsafe-settings", page.signal);
+  const missing = events_elsewhere.length > 0 && mutedText(t("elsewhere", { count: events_elsewhere.length }));
+  if (!settings.length) return missing || empty("check", t("safety.none"), t("safety.none.hint"));
+  const panels = [...new Set(settings.map(({ kind }) => kind))].map((kind) => {
     const same = settings.filter((setting) => setting.kind === kind);
     const title = sentence(same[0].risk);
     const rows = same.map((setting) => [
@@ -63,4 +57,5 @@ export async function open(page) {
       table(title, [t("safety.subject"), ""], rows),
     );
   });
+  return [missing, ...panels];
 }

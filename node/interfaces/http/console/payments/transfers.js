@@ -88,7 +88,8 @@ export async function transfersPanel(page, tariff) {
     params: { search },
   } = page;
   const { awaited, transfers } = await get(withQuery(`${path}/bank-transfers`, { search }), signal);
-  const buyers = new Map((awaited ? await openOrders(page, search) : []).map((order) => [order.order_id, order]));
+  const unsettled = awaited ? (await openOrders(page, search)).orders : [];
+  const buyers = new Map(unsettled.map((order) => [order.order_id, order]));
   const title = t("payments.transfers");
   const headings = [
     t("payments.reference"),

@@ -3,7 +3,7 @@
 // The `draft` holds the event's unsaved price list. A *rule* is one of its discounts, and `dates` are the performances
 // of its series.
 
-import { get, getUnless, send } from "../api.js";
+import { get, getUnless, send, withQuery } from "../api.js";
 import { formDialog, notify, problemBox, showMessage, submit } from "../ask.js";
 import { badge, panel, segmented } from "../components.js";
 import { bar, button, fill, h, input, mutedText } from "../dom.js";
@@ -19,6 +19,8 @@ import { shareRule, sharedOffers } from "./shared-codes.js";
 const ROWS_MAX = 25;
 /** A longer series is added up only on request, because each date takes a call. */
 const DATES_MAX = 31;
+/** The largest page of an event's codes, which the search looks through. */
+const PAGE = { page_size: 5000 };
 
 /** @type {WeakMap<Draft, HTMLElement>} The report outlives the redrawing of the form. */
 const panels = new WeakMap();
@@ -195,8 +197,8 @@ export function codeUse(draft, dates) {
     try {
       const reports =
         which === "all"
-          ? await forEachDate(dates, (eventPath) => getUnless("NO_PRICES", `${eventPath}/codes`, signal))
-          : [await get(`${path}/codes`, signal)];
+          ? await forEachDate(dates, (date) => getUnless("NO_PRICES", withQuery(`${date}/codes`, PAGE), signal))
+          : [await get(withQuery(`${path}/codes`, PAGE), signal)];
       const offers = which === "all" ? await sharedOffers(draft) : [];
       if (thisRequest !== latestRequest) return;
       const rows = summed(

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::sign_in;
 use crate::timetable::at_ticket_time;
 
-/// Listing is rate-limited, because it searches every event.
+/// Listing is rate-limited, because it asks every group.
 const LISTS: Limit = Limit::new("order_lists", 30, Duration::from_secs(60));
 /// How long after its start an event without an end counts as upcoming.
 const ASSUMED_LENGTH_MS: i64 = 12 * 3_600_000;
@@ -135,7 +135,7 @@ async fn browser_orders(cx: &Context) -> Markup {
 async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
     cx.check_rate_limit(&LISTS, sign_in::mailbox_key(email).as_bytes(), 1)?;
     let person = Some(api::Person { known_by: Some(api::person::KnownBy::Mail(email.into())), is_verified: true });
-    let mut found = cx.call(api::ListOrdersRequest { person }).await?;
+    let mut found = cx.call(api::ListOrdersRequest { person, allows_partial: true }).await?;
     let (cards, mut memberships) = (cards::load(cx, email, &found.orders).await, Vec::new());
     for card in &cards {
         let listed = found.orders.iter().find(|it| cards::is_in(card, it));
@@ -163,9 +163,10 @@ async fn buyer_orders(cx: &Context, email: &str) -> Result<Markup, Error> {
             p.muted.grow { (cx.tf("sign_in.current", &[("email", &email)])) }
             (cx.form(cx.url("/sign-out"), html! { button.button.small { (cx.t("sign_in.sign_out")) } }))
         }
+        @if found.is_partial { (ui::notice(Tone::Warning, cx.t("orders.partial"))) }
         @if !memberships.is_empty() {
             section.stack.tight { h2 { (cx.t("members.title")) } @for card in &memberships { (card) } }
-        } @else if upcoming.is_empty() && earlier.is_empty() {
+        } @else if upcoming.is_empty() && earlier.is_empty() && !found.is_partial {
             (ui::empty_state("ticket", cx.t("orders.none"), html! {
                 p { (cx.t("orders.none_hint")) }
                 a.button.primary href=(cx.url("/")) { (cx.t("orders.browse")) }

@@ -18,7 +18,7 @@ pub async fn export(cx: Context) -> Reply {
         return cx.redirect("/orders");
     };
     let person = rate_limited_person(&cx, &email)?;
-    let listed = cx.call(api::ListOrdersRequest { person: person.clone() }).await?;
+    let listed = cx.call(api::ListOrdersRequest { person: person.clone(), allows_partial: false }).await?;
     let mut orders = Vec::new();
     for listed in listed.orders {
         // A `gift_place` of 0 marks the person's own order, as opposed to a ticket that they were given.

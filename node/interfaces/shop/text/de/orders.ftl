@@ -10,6 +10,7 @@ shop-orders-earlier = Vergangene und beendete Bestellungen
 shop-orders-none = Noch keine Tickets
 shop-orders-none_hint = Zu dieser Adresse gibt es keine Bestellungen. Falls Sie mit einer anderen gekauft haben, melden Sie sich ab und verwenden Sie jene.
 shop-orders-browse = Veranstaltungen entdecken
+shop-orders-partial = Einige Veranstaltungen sind gerade nicht erreichbar, daher können in dieser Liste Tickets fehlen. Versuchen Sie es in einigen Minuten erneut.
 shop-orders-truncated = Ältere Bestellungen sind nicht aufgeführt. Die Links in den zugehörigen E-Mails funktionieren weiterhin.
 shop-orders-gift_for_you = Ein Geschenk für Sie
 shop-orders-unnamed_event = Veranstaltung { $number }

@@ -8,6 +8,7 @@ shop-orders-earlier = Past and closed orders
 shop-orders-none = No tickets yet
 shop-orders-none_hint = This address has no orders. If you bought with another one, sign out and use that.
 shop-orders-browse = Browse events
+shop-orders-partial = Some events are unavailable at the moment, so tickets may be missing from this list. Try again in a few minutes.
 shop-orders-truncated = Older orders are not listed. The links in their emails still work.
 shop-orders-gift_for_you = A gift for you
 shop-orders-unnamed_event = Event { $number }

@@ -10,6 +10,7 @@ shop-orders-earlier = Pedidos pasados y cerrados
 shop-orders-none = Aún no tiene entradas
 shop-orders-none_hint = Esta dirección no tiene pedidos. Si compró con otra, cierre la sesión y use esa.
 shop-orders-browse = Ver eventos
+shop-orders-partial = Algunos eventos no están disponibles en este momento, por lo que pueden faltar entradas en esta lista. Vuelva a intentarlo en unos minutos.
 shop-orders-truncated = No se muestran los pedidos más antiguos. Los enlaces de sus correos siguen funcionando.
 shop-orders-gift_for_you = Un regalo para usted
 shop-orders-unnamed_event = Evento { $number }

@@ -10,6 +10,7 @@ shop-orders-earlier = Commandes passées et clôturées
 shop-orders-none = Pas encore de billets
 shop-orders-none_hint = Aucune commande n’est liée à cette adresse. Si vous avez acheté avec une autre, déconnectez-vous et utilisez-la.
 shop-orders-browse = Parcourir les événements
+shop-orders-partial = Certains événements sont momentanément indisponibles, des billets peuvent donc manquer dans cette liste. Réessayez dans quelques minutes.
 shop-orders-truncated = Les commandes plus anciennes ne sont pas affichées. Les liens de leurs e-mails fonctionnent toujours.
 shop-orders-gift_for_you = Un cadeau pour vous
 shop-orders-unnamed_event = Événement { $number }

@@ -10,6 +10,7 @@ shop-orders-earlier = 過去・終了済みのご注文
 shop-orders-none = チケットはまだありません
 shop-orders-none_hint = このアドレスでのご注文はありません。別のアドレスで購入された場合は、ログアウトしてそちらをご利用ください。
 shop-orders-browse = イベントを探す
+shop-orders-partial = 一部のイベントを現在読み込めないため、表示されていないチケットがある可能性があります。数分後にもう一度お試しください。
 shop-orders-truncated = 古いご注文は表示されません。当時のメールのリンクからご覧いただけます。
 shop-orders-gift_for_you = お客様へのプレゼント
 shop-orders-unnamed_event = イベント { $number }

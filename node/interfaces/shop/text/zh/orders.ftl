@@ -8,6 +8,7 @@ shop-orders-earlier = 历史订单
 shop-orders-none = 暂无门票
 shop-orders-none_hint = 该邮箱没有订单。如果购票时使用了其他邮箱，请退出后重新登录。
 shop-orders-browse = 浏览活动
+shop-orders-partial = 部分活动暂时无法访问，此列表可能缺少门票。请几分钟后重试。
 shop-orders-truncated = 更早的订单未列出，您仍可通过邮件中的链接查看。
 shop-orders-gift_for_you = 他人转赠
 shop-orders-unnamed_event = 活动 { $number }

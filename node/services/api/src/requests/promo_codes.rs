@@ -1,10 +1,29 @@
-//! Requests that add and remove promo codes.
+//! Requests that list, add and remove promo codes.
 
 use onsale_core::promo_codes::TargetKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Problem;
+use crate::reports::Format;
+use crate::table::RowPage;
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CodeQuery {
+    /// The export format. If omitted, the response is JSON.
+    pub format: Option<Format>,
+    /// The `next_page` of the previous response.
+    pub page: Option<String>,
+    /// Rows per page, from 1 to 5,000. Defaults to 1,000.
+    pub page_size: Option<usize>,
+}
+
+impl CodeQuery {
+    pub fn rows(&self) -> Result<RowPage, Problem> {
+        RowPage::new(self.format, self.page.as_deref(), self.page_size)
+    }
+}
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema, clap::Args)]
 #[serde(deny_unknown_fields)]

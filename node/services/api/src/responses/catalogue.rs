@@ -77,7 +77,7 @@ pub struct Attention {
     /// Up to 100 issues, most urgent first.
     pub matters: Vec<Matter>,
     pub matters_in_all: usize,
-    /// The number of events that were not checked because this node has no current replica of them.
+    /// The number of events that were not checked because no node could read them just now.
     pub events_elsewhere: usize,
     /// The list of `GET /v1/problems`. Empty unless the caller may read that route.
     pub problems: Vec<crate::platform_problems::PlatformProblem>,

@@ -70,7 +70,7 @@ pub struct RecommendationList {
     pub event_id: u64,
     /// The recommendations, best first.
     pub recommendations: Vec<Recommended>,
-    /// The number of orders analysed from this node's index.
+    /// The number of orders analysed.
     pub orders: usize,
     pub age_s: u64,
     /// Events that the index did not cover.

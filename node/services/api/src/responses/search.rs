@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::seats::Place;
 
-/// An order from this node's index.
+/// An order from the search index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OrderRow {
     pub order_id: String,
@@ -26,7 +26,7 @@ pub struct OrderRow {
     pub places: Vec<Place>,
 }
 
-/// A hold from this node's index.
+/// A hold from the search index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HoldRow {
     pub hold_id: String,
@@ -57,7 +57,7 @@ pub struct OrderPage {
     /// Absent if 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub events_missing: usize,
-    /// The number of events whose orders are missing because this node has no replica of them. Absent if 0.
+    /// The number of events whose orders are missing because no node could read them just now. Absent if 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub events_elsewhere: usize,
 }

@@ -2,28 +2,85 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
+use bytes::Bytes;
 use onsale_account_proto::{AccountPart, AccountQuery, EventPeriod};
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason::{self, DeadlinePassed, NoLeader, SaleFrozen};
 use onsale_actors::sale::ReadFailure;
 use onsale_api::accounting::LocalPeriod;
+use onsale_api::call::Answer;
 use onsale_api::ledger::statement::{PartnerSums, line, totals};
 use onsale_api::performance::zone_of;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::money::ledger;
 use onsale_domain::money::partner_money::PartnerSummary;
+use onsale_log::peer::v1::call_actor_request::Call;
 use onsale_map::{GroupId, Map, SaleEntry, SaleState};
 use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
-use tokio::time::{Instant, sleep};
+use prost::Message as _;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
-use super::{Account, AccountError, RETRY_DELAY, RETRY_PERIOD, ask_leader, started_cluster};
-use crate::routing::Router;
+use super::{Account, AccountError, GroupPart, started_cluster};
+use crate::query::{Freshness, Queries, Query, Share, wire};
+use crate::routing::{ClusterRouter, Router};
 
-const EVENTS_PER_CALL: usize = 200;
 /// The orders and postings that one read adds up inside an actor.
 const STEP: u32 = 2_000;
+
+#[derive(Serialize, Deserialize)]
+struct ReadStatement {
+    partner_id: u32,
+    /// Sorted by event, and then by time.
+    #[serde(with = "wire::protos")]
+    periods: Vec<EventPeriod>,
+}
+
+impl Query for ReadStatement {
+    const NAME: &'static str = "account.statement";
+    const EVENTS_PER_CALL: usize = 200;
+    type Part = GroupPart;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
+
+    fn older_call(&self, group_id: GroupId, events: &[SaleId]) -> Option<Call> {
+        let statement = self.periods_of(events);
+        let query = AccountQuery { group_id, partner_id: self.partner_id, statement, ..AccountQuery::default() };
+        Some(Call::Account(query.encode_to_vec().into()))
+    }
+
+    fn older_part(result: Bytes) -> Option<GroupPart> {
+        GroupPart::from_protobuf(result)
+    }
+}
+
+impl ReadStatement {
+    fn periods_of(&self, events: &[SaleId]) -> Vec<EventPeriod> {
+        let mut periods = Vec::new();
+        for event in events {
+            let first = self.periods.partition_point(|it| it.event_id < event.0);
+            periods.extend(self.periods[first..].iter().take_while(|it| it.event_id == event.0).copied());
+        }
+        periods
+    }
+}
+
+pub(super) fn register(router: &Arc<ClusterRouter>) {
+    let weak = Arc::downgrade(router);
+    router.handlers.add(move || weak.upgrade(), read_group);
+}
+
+async fn read_group(router: &ClusterRouter, query: &ReadStatement, share: &Share) -> Answer<GroupPart> {
+    let periods = query.periods_of(&Vec::from_iter(share.ids()));
+    let part = read(router, share.group, PartnerId(query.partner_id), periods).await;
+    Ok(GroupPart(part.map_err(|reason| Problem::failed(reason, 0))?))
+}
 
 impl Account {
     /// Returns the lines of the real events, or of those in test mode, by event ID.
@@ -36,15 +93,15 @@ impl Account {
     ) -> Result<Vec<StatementLine>, AccountError> {
         let period_ms = crate::timeline::in_any_zone(in_zone(period, &Zone::default())?);
         let cluster = started_cluster(router)?;
-        let (map, mut pending) = (cluster.map(), Vec::new());
+        let (map, mut periods) = (cluster.map(), Vec::new());
         if cluster.is_stale(onsale_map::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));
         }
 
         // List the period to read in each event.
         let mut organisers = BTreeMap::new();
-        let active = super::active_events(router, self.organiser.as_deref(), period_ms, Some(self.partner)).await;
-        for id in active.unwrap_or_else(|| map.sales.keys().copied().map(SaleId).collect()) {
+        let queries = Queries::new(router).until(deadline);
+        for id in queries.active_events(self.organiser.as_deref(), period_ms, Some(self.partner)).await {
             let Some(event) = map.sales.get(&id.0) else {
                 continue;
             };
@@ -56,38 +113,21 @@ impl Account {
                 let last = event.organiser_at(whole.until_ms.saturating_sub(1));
                 organisers.insert(event.sale_id, self.organiser.as_deref().unwrap_or(last));
                 match &self.organiser {
-                    Some(organiser) => pending.extend(owned_parts(event, whole, organiser)),
-                    None => pending.push(whole),
+                    Some(organiser) => periods.extend(owned_parts(event, whole, organiser)),
+                    None => periods.push(whole),
                 }
             }
         }
 
         // Ask the groups' leaders for those periods.
-        let (mut lines, mut answered_at) = (Vec::new(), Instant::now());
-        while let Some((group_id, events)) = next_batch(&cluster.map(), &mut pending) {
-            let query = AccountQuery {
-                group_id,
-                partner_id: self.partner.0,
-                feed: None,
-                active: None,
-                statement: events.clone(),
-            };
-            match ask_leader(router, query, deadline).await {
-                Ok(part) => {
-                    lines.extend(part.lines);
-                    answered_at = Instant::now();
-                }
-                Err(_) if Instant::now() >= deadline => {
-                    return Err(AccountError::Failed(DeadlinePassed));
-                }
-                Err(NoLeader) if answered_at.elapsed() < RETRY_PERIOD => {
-                    pending.extend(events);
-                    pending.sort_by_key(|it| (it.event_id, it.from_ms));
-                    sleep(RETRY_DELAY).await;
-                }
-                Err(reason) => return Err(AccountError::Failed(reason)),
-            }
-        }
+        let events = Vec::from_iter(periods.iter().map(|it| SaleId(it.event_id)));
+        let parts = match queries.ask_whole(ReadStatement { partner_id: self.partner.0, periods }, events).await {
+            Ok(parts) => parts,
+            Err(problem) if problem.is(Reason::SaleFrozen) => return Err(AccountError::Failed(SaleFrozen)),
+            Err(_) if Instant::now() >= deadline => return Err(AccountError::Failed(DeadlinePassed)),
+            Err(_) => return Err(AccountError::Failed(NoLeader)),
+        };
+        let mut lines = Vec::from_iter(parts.into_iter().flat_map(|GroupPart(part)| part.lines));
         join_parts(&mut lines);
         for line in &mut lines {
             if let Some(event) = map.sales.get(&line.event_id)
@@ -132,14 +172,6 @@ fn join_parts(lines: &mut Vec<StatementLine>) {
         }
         true
     });
-}
-
-/// Takes some events of one group. Returns `None` if only deleted ones remain.
-fn next_batch(map: &Map, pending: &mut Vec<EventPeriod>) -> Option<(GroupId, Vec<EventPeriod>)> {
-    let group_of = |event: &EventPeriod| Some(map.sales.get(&event.event_id)?.group);
-    let group = pending.iter().find_map(group_of)?;
-    let events = pending.extract_if(.., |it| group_of(it) == Some(group));
-    Some((group, events.take(EVENTS_PER_CALL).collect()))
 }
 
 fn in_zone(period: &LocalPeriod, zone: &Zone) -> Result<Range<u64>, AccountError> {

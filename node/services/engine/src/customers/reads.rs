@@ -1,8 +1,9 @@
-//! Selects contacts in an event that this node leads. They stay encrypted.
+//! Selects contacts in a local replica of an event. They stay encrypted.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_api::privacy::Field;
 use onsale_api::sets::set_of;
@@ -12,7 +13,6 @@ use onsale_domain::customers::{Contact, Selection, Viewer};
 use onsale_domain::orders::vault::Tag;
 use onsale_units::text::person::Terms;
 
-use super::leading_replica;
 use crate::archive::ArchiveSummary;
 use crate::privacy::{MasterKeys, PersonSearch};
 use crate::routing::{ClusterRouter, Router as _, read_failed};
@@ -25,11 +25,11 @@ const COMMON: usize = 2_000;
 
 pub(super) async fn read(
     router: &ClusterRouter,
-    event: SaleId,
+    replica: &SaleHandle,
     selection: Selection,
     viewer: Option<Viewer>,
 ) -> Result<Vec<Contact>, FailureReason> {
-    let replica = leading_replica(router, event).await?;
+    let event = replica.id();
     let search = match &selection {
         Selection::Words { text } => {
             router.master_file().read().ok().map(|master| Arc::new(Words::new(master, event, text)))

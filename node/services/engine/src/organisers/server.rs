@@ -54,7 +54,8 @@ pub(super) async fn serve(router: &ClusterRouter, id: SaleId, call: Call) -> Res
             actor.layout().await.map_err(|_| NoLeader)
         }
         Call::Customers(call) => router.customers().ok_or(NoLeader)?.serve(id, call).await,
-        Call::Account(query) => crate::account::serve(router, query).await,
+        Call::Account(query) => crate::account::serve_older_peer(router, query).await,
+        Call::GroupQuery(query) => Ok(crate::query::serve_peer(router, query).await),
         Call::ConfirmAbsent(_) => confirm_absent(router, id).await.map(|()| Bytes::new()),
     }
 }

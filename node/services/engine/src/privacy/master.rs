@@ -234,15 +234,20 @@ impl MasterKeys {
 
     /// Returns the tags of a text in each Unicode encoding, starting with the typed one.
     pub fn equivalent_tags(&self, event_id: SaleId, field: Field, text: &str) -> Vec<Tag> {
+        MasterKeys::spellings(field, text).iter().map(|text| self.tag(event_id, field, text)).collect()
+    }
+
+    /// Returns the texts that `equivalent_tags` hashes. They are the same in every event.
+    pub(crate) fn spellings(field: Field, text: &str) -> Vec<String> {
         // A subject is the partner's own key, in which every byte counts.
         if matches!(field, Field::Subject(_)) {
-            return vec![self.tag(event_id, field, text)];
+            return vec![text.to_owned()];
         }
         let mut encodings = onsale_units::text::normal_forms(text);
         if matches!(field, Field::Mail) {
             encodings.extend(onsale_units::email::spellings(text));
         }
-        encodings.into_iter().map(|text| self.tag(event_id, field, &text)).collect()
+        encodings
     }
 
     /// Returns the tags that the spellings of a whole name share. Decrypt a hit and confirm it with `person::same`.

@@ -1,13 +1,20 @@
 //! Finds buyers and ticket holders by any words of their name or email address, or by their phone number.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_api::privacy::Field;
 use onsale_core::ids::SaleId;
-use onsale_domain::orders::vault::{Envelope, Tag};
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::orders::TicketIndexKey;
+use onsale_domain::orders::vault::{Envelope, Tag, Tags};
 use onsale_units::text::person::{self, Terms};
 
 use super::master::MasterKeys;
+
+/// The most envelopes that one search takes from the vault's index.
+const CANDIDATES_MAX: usize = 1_000;
 
 /// A query for one event. It matches encrypted records (envelopes) by their keyed hashes (tags) where it can.
 ///
@@ -50,6 +57,42 @@ impl PersonSearch {
     /// Returns whether each word has a reading whose tags all occur.
     pub(crate) fn has_terms(&self, occurs: impl Fn(&Tag) -> bool) -> bool {
         self.term_tags.are_in_each(|tag| u64::from(occurs(tag))) != 0
+    }
+
+    /// Returns the numbers of the orders that may have a matching buyer, recipient or holder, from the vault's index.
+    /// Returns `None` if there are so many that a scan fills a page sooner.
+    pub fn candidate_orders(&self, sale: &Sale) -> Option<BTreeSet<u32>> {
+        let vault = sale.vault();
+        let tags = self.index_tags(|tag| vault.tagged(*tag, 0).take(CANDIDATES_MAX).count());
+        let mut numbers = BTreeSet::new();
+        for number in tags.into_iter().flat_map(|tag| vault.tagged(tag, 0)) {
+            numbers.insert(number);
+            if numbers.len() > CANDIDATES_MAX {
+                return None;
+            }
+        }
+        let mut orders = BTreeSet::new();
+        for number in numbers {
+            let Some(entry) = vault.get(number).filter(|it| self.matches(&it.envelope)) else { continue };
+            // An exchange passes the contact on to the new order.
+            let placed = entry.origin.order().filter(|it| sale.printed_number(*it).is_some());
+            let family = placed.map(|it| sale.exchange_family(it)).unwrap_or_default();
+            orders.extend(family.into_iter().filter_map(|it| sale.printed_number(it)?.checked_sub(1)));
+            let held = sale.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default());
+            orders.extend(held.map(|ticket| ticket.order));
+        }
+        Some(orders)
+    }
+
+    /// Returns tags of which every matching envelope has one in the vault's index. `count` says how common a tag is.
+    fn index_tags(&self, count: impl Fn(&Tag) -> usize) -> BTreeSet<Tag> {
+        let mut tags = BTreeSet::from([self.name, self.phone]);
+        tags.extend(&self.name_tags);
+        tags.extend(self.words.iter().min_by_key(|&tag| count(tag)));
+        tags.extend(self.term_tags.rarest(count));
+        tags.extend(self.may_be_name().then_some(Tags::UNFOLDED));
+        tags.remove(&0);
+        tags
     }
 
     pub fn matches(&self, envelope: &Envelope) -> bool {
@@ -103,6 +146,13 @@ mod tests {
             for envelope in [new, old] {
                 let finds = |text| PersonSearch::new(Arc::clone(&master), SaleId(5), text).matches(&envelope);
                 assert!(finds(name) && finds(same) && !finds(other), "{name}");
+                let unfolded = envelope.tags.is_unfolded().then_some(Tags::UNFOLDED);
+                let indexed = BTreeSet::from_iter(envelope.tags.all().chain(unfolded));
+                for text in [name, same] {
+                    let search = PersonSearch::new(Arc::clone(&master), SaleId(5), text);
+                    let tags = search.index_tags(|tag| usize::from(indexed.contains(tag)));
+                    assert!(!tags.is_disjoint(&indexed), "the index misses {text}");
+                }
             }
         }
     }

@@ -1,18 +1,28 @@
 //! Finds the personal data that belongs to an email address (see `Sale::owner_of`): the purchases that have the address
 //! now, with their attendees and earlier contacts. Purchases whose address was changed to another are left out.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
 use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_domain::orders::vault::Origin;
 use onsale_log::peer::v1::FoundEnvelope;
-use onsale_map::Indexes;
+use onsale_map::{GroupId, Indexes};
+use tokio::time::Instant;
 
-use super::events::Events;
-use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Requester, Search, SearchFailure, check_limit};
+use super::{
+    CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, IfUnavailable, LOG_TARGET, Requester, Search, SearchFailure,
+    buyers, check_limit,
+};
 use crate::routing::Router;
 use crate::{customers, shops};
+
+/// How long a list that may have gaps waits for a group that has not answered.
+const UNANSWERED_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Search {
     /// Lets Onsale's own shop see the orders that the organiser itself has sold, and what staff have entered.
@@ -28,30 +38,91 @@ impl Search {
 
     /// Returns the entries of an address's purchases, gifts and subscriptions.
     pub(crate) async fn of_address(&self, mail: &str) -> Result<Findings, SearchFailure> {
-        self.of_address_in(mail, self.events.of(None)).await
-    }
-
-    /// Like `of_address`, but skips the finished events where the address is not a current contact. That is enough to
-    /// list its orders, but not for an export or an erasure.
-    pub async fn of_buyer(&self, mail: &str) -> Result<Findings, SearchFailure> {
-        if let Events::OfOrganisers(_, organisers) = &*self.events
-            && let Some(customers) = customers::Customers::of(&*self.router)
-            && let Some(mut events) = customers.events_to_search(organisers, mail).await
-        {
-            events.retain(|event_id| self.events.contains(*event_id));
-            return self.of_address_in(mail, events).await;
-        }
-        self.of_address(mail).await
-    }
-
-    async fn of_address_in(&self, mail: &str, events: Vec<SaleId>) -> Result<Findings, SearchFailure> {
         if !self.router.is_ready() {
             return Err(SearchFailure::NotReady);
         }
         let (search, mut findings) = (self.following_owners(), Findings::default());
-        search.add_matches(&Criterion::Text(Field::Mail, mail.into()), events, &mut findings).await?;
+        search.add_matches(&Criterion::Text(Field::Mail, mail.into()), self.events.of(None), &mut findings).await?;
         findings.matched.retain(|it| findings.entries.contains_key(it));
         Ok(findings)
+    }
+
+    /// Like `of_address`, but visits only the events that may have the address. That is enough to list its orders, but
+    /// not for an erasure, which must know every event with personal data.
+    pub fn of_buyer<'a>(
+        &'a self,
+        mail: &'a str,
+        if_unavailable: IfUnavailable,
+    ) -> BoxFuture<'a, Result<Findings, SearchFailure>> {
+        Box::pin(async move {
+            let cluster = self.router.cluster();
+            if !self.router.is_ready() {
+                return Err(SearchFailure::NotReady);
+            }
+            let third = self.deadline.saturating_duration_since(Instant::now()) / 3;
+            let candidates = buyers::candidates(&*self.router, mail, third).await;
+            let Some((mut candidates, map)) = candidates.zip(cluster.map(|it| it.map())) else {
+                return self.of_address(mail).await;
+            };
+            if !candidates.unanswered.is_empty() {
+                let unknown = map.sales.values().filter(|it| candidates.unanswered.contains(&it.group));
+                candidates.events.extend(unknown.map(|it| SaleId(it.sale_id)));
+            }
+            let (mut search, mut findings) = (self.following_owners(), Findings::default());
+            if if_unavailable == IfUnavailable::Fail {
+                candidates.events.append(&mut candidates.frozen);
+            } else {
+                // The caller still has to read the orders.
+                search.deadline -= third;
+            }
+            findings.is_partial = candidates.frozen.iter().any(|id| self.events.contains(*id));
+            candidates.events.retain(|id| self.events.contains(*id));
+            tracing::debug!(target: LOG_TARGET, "searching {} events", candidates.events.len());
+
+            let wanted = Criterion::Text(Field::Mail, mail.into());
+            if if_unavailable == IfUnavailable::Fail {
+                search.read_matches(&wanted, Vec::from_iter(candidates.events), &mut findings).await?;
+            } else {
+                let (mut by_group, mut reads) = (BTreeMap::<GroupId, Vec<SaleId>>::new(), Vec::new());
+                for entry in candidates.events.iter().filter_map(|id| map.sales.get(&id.0)) {
+                    by_group.entry(entry.group).or_default().push(SaleId(entry.sale_id));
+                }
+                for (group, events) in by_group {
+                    let patience = candidates.unanswered.contains(&group).then_some(UNANSWERED_TIMEOUT);
+                    reads.push(search.read_available(&wanted, events, patience));
+                }
+                for found in customers::run_all(reads).await {
+                    findings.add(found?);
+                }
+                check_limit(findings.entries.len(), ENTRIES_MAX)?;
+            }
+            findings.matched.retain(|it| findings.entries.contains_key(it));
+            Ok(findings)
+        })
+    }
+
+    /// Reads one group's events until one is unavailable. With `patience`, the group has that long to return the first.
+    fn read_available<'a>(
+        &'a self,
+        wanted: &'a Criterion,
+        mut events: Vec<SaleId>,
+        patience: Option<Duration>,
+    ) -> BoxFuture<'a, Result<Findings, SearchFailure>> {
+        Box::pin(async move {
+            let (mut findings, mut result) = (Findings::default(), Ok(()));
+            if let Some(patience) = patience {
+                let search = Search { deadline: self.deadline.min(Instant::now() + patience), ..self.clone() };
+                result = search.read_matches(wanted, Vec::from_iter(events.pop()), &mut findings).await;
+            }
+            if result.is_ok() {
+                result = self.read_matches(wanted, events, &mut findings).await;
+            }
+            match result {
+                Err(SearchFailure::Unread(_)) => findings.is_partial = true,
+                result => result?,
+            }
+            Ok(findings)
+        })
     }
 
     /// Adds the entries of the customers that staff have merged into the one with this address.

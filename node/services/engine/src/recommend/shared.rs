@@ -8,7 +8,7 @@ use onsale_core::ids::SaleId;
 use onsale_index::Index;
 use tokio::sync::Semaphore;
 
-use super::Recommendations;
+use super::{Purchases, Recommendations};
 
 const WAIT_MAX: Duration = Duration::from_secs(1);
 const WAITING_MAX: usize = 16;
@@ -41,7 +41,8 @@ impl AlsoBought {
         let key: [u8; 32] = onsale_auth::secret::random().ok()?;
         let task = tokio::spawn(async move {
             let (_permit, (organiser, events)) = (permit, scope);
-            self.recommendations.of(&organiser, events, event, EVENTS_MAX, &self.index, &key).await.ok()
+            let purchases = Box::pin(Purchases::read(&self.index, events, &key));
+            self.recommendations.of(&organiser, event, EVENTS_MAX, purchases).await.ok()
         });
         let answer = tokio::time::timeout(WAIT_MAX, task).await;
         // A timeout, a panic and a failed query all mean that there are no recommendations.

@@ -19,6 +19,7 @@ use super::{CustomerService, EventEntry, LeaderLocation, Router};
 use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterKeyFile;
+use crate::query_handlers::Handlers;
 use crate::recommend::AlsoBought;
 use crate::shops::Shops;
 use crate::timeline::{Timeline, View};
@@ -26,6 +27,7 @@ use crate::timeline::{Timeline, View};
 /// The router of a node. It is created before the cluster starts, because the peer listener needs it.
 pub struct ClusterRouter {
     pub sales: Arc<Sales>,
+    pub handlers: Handlers,
     master: Arc<MasterKeyFile>,
     shops: Shops,
     timeline: Timeline,
@@ -49,6 +51,7 @@ impl ClusterRouter {
     pub fn new(sales: Arc<Sales>) -> ClusterRouter {
         ClusterRouter {
             sales,
+            handlers: Handlers::default(),
             master: Arc::default(),
             shops: Shops::default(),
             timeline: Timeline::default(),
@@ -160,6 +163,10 @@ impl Directory for ClusterRouter {
 }
 
 impl Router for ClusterRouter {
+    fn query_handlers(&self) -> Option<&Handlers> {
+        Some(&self.handlers)
+    }
+
     fn local_sales(&self) -> Option<&Sales> {
         Some(&self.sales)
     }

@@ -14,8 +14,6 @@ pub(super) struct Finished {
     pub period_ms: RangeInclusive<u64>,
     /// The partners that still have a balance in it.
     pub unsettled: Vec<PartnerId>,
-    /// The checksum of its contacts.
-    pub checksum: u64,
     /// Weak, so that nothing derived from personal data outlives an erasure.
     pub business: Weak<Business>,
 }
@@ -33,7 +31,6 @@ struct Row {
     group: GroupId,
     organisers: Vec<String>,
     last_ms: u64,
-    checksum: u64,
     unsettled: Vec<PartnerId>,
 }
 
@@ -45,7 +42,6 @@ struct List {
     unsettled: BTreeSet<(PartnerId, SaleId)>,
     /// The events that the organiser owns now, indexed by `test_mode`.
     owned: [BTreeSet<SaleId>; 2],
-    checksum: u64,
 }
 
 impl EventIndex {
@@ -98,11 +94,6 @@ impl EventIndex {
         owners.map(|(name, _)| name.as_str())
     }
 
-    /// Returns the XOR of the contacts' checksums in the finished events that an organiser has now.
-    pub(crate) fn finished_checksum(&self, organiser: &str) -> u64 {
-        self.organisers.get(organiser).map_or(0, |it| it.checksum)
-    }
-
     /// Counts a group's events, including those that are being created.
     pub fn group_size(&self, group: GroupId) -> usize {
         self.group_sizes.get(&group).copied().unwrap_or(0)
@@ -120,12 +111,8 @@ impl EventIndex {
     }
 
     pub(super) fn insert(&mut self, entry: &SaleEntry, finished: Option<Finished>) {
-        let Finished { period_ms, unsettled, checksum, business } = finished.unwrap_or(Finished {
-            period_ms: 0..=u64::MAX,
-            unsettled: Vec::new(),
-            checksum: 0,
-            business: Weak::new(),
-        });
+        let Finished { period_ms, unsettled, business } =
+            finished.unwrap_or(Finished { period_ms: 0..=u64::MAX, unsettled: Vec::new(), business: Weak::new() });
         let [starts_ms, ends_ms] = [entry.starts_at_ms, entry.details.ends_at_ms].map(|it| it.max(0) as u64);
         let (id, first_ms) = (SaleId(entry.sale_id), starts_ms.min(*period_ms.start()));
         let past = entry.details.past.iter().map(|it| &it.organiser);
@@ -133,7 +120,6 @@ impl EventIndex {
             group: entry.group,
             organisers: past.chain([&entry.organiser]).cloned().collect(),
             last_ms: starts_ms.max(ends_ms).max(*period_ms.end()),
-            checksum,
             unsettled,
         };
         let add = |list: &mut List| {
@@ -146,8 +132,8 @@ impl EventIndex {
             for name in &row.organisers {
                 let list = self.organisers.entry(name.clone()).or_default();
                 add(list);
-                if *name == entry.organiser && list.owned[usize::from(entry.test_mode)].insert(id) {
-                    list.checksum ^= checksum;
+                if *name == entry.organiser {
+                    list.owned[usize::from(entry.test_mode)].insert(id);
                 }
             }
         }
@@ -167,9 +153,7 @@ impl EventIndex {
                 list.unsettled.remove(&(*partner, id));
             }
             for ids in &mut list.owned {
-                if ids.remove(&id) {
-                    list.checksum ^= row.checksum;
-                }
+                ids.remove(&id);
             }
         };
         remove(&mut self.all_events);
@@ -197,7 +181,6 @@ mod tests {
         let finished = Finished {
             period_ms: 100 * id - 150..=100 * id - 10,
             unsettled: Vec::from_iter((id == 1_950).then_some(PartnerId(7))),
-            checksum: id,
             business: Weak::new(),
         };
         (entry, finished)
@@ -228,8 +211,6 @@ mod tests {
         entry.details.past.push(PastPeriod { organiser: "Circus".into(), ..PastPeriod::default() });
         index.insert(&entry, Some(finished));
         assert_eq!(index.since(Some("Circus"), 0), [SaleId(1_950)]);
-        let checksums = ["Opera", "Circus"].map(|name| index.finished_checksum(name));
-        assert_eq!(checksums, [1_950, 0]);
         assert!(index.newest(Some("Circus"), 1).is_empty());
         assert_eq!(Vec::from_iter(index.organisers()), ["Opera"]);
         index.remove(SaleId(1_950));

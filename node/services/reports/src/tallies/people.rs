@@ -1,14 +1,11 @@
-//! The reports that count people: the conversion funnel, entries at the gates, and returning buyers.
+//! The reports that count people: the conversion funnel, and entries at the gates.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use onsale_api::table::Kind::{Count, Share, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Row};
-use onsale_core::ids::PartnerId;
-use onsale_engine::recommend::Pseudonym;
 
-use super::{MINUTE_MS, ORDERS, TICKETS, Tally};
+use super::{MINUTE_MS, Tally};
 use crate::{EventFacts, OrderFacts};
 
 /// The waiting room's stages count visitors, and the later stages count orders.
@@ -102,75 +99,5 @@ impl Tally for Entries {
             row
         });
         rows.collect()
-    }
-}
-
-/// Finds the buyers of more than one event. It needs about 40 bytes of memory for every buyer.
-pub struct ReturningBuyers {
-    key: [u8; 32],
-    buyers: HashMap<Pseudonym, Purchases>,
-    /// The number of events that have been completed.
-    events: u32,
-}
-
-#[derive(Default)]
-struct Purchases {
-    /// The one-based index of the last event in which the buyer was seen.
-    last_event: u32,
-    events: u32,
-    orders: u32,
-    tickets: u32,
-}
-
-impl ReturningBuyers {
-    /// `key` is used to derive the buyers' pseudonyms.
-    pub fn new(key: [u8; 32]) -> ReturningBuyers {
-        ReturningBuyers { key, buyers: HashMap::new(), events: 0 }
-    }
-
-    pub fn add_for(&mut self, buyer: Pseudonym, facts: &OrderFacts) {
-        let totals = self.buyers.entry(buyer).or_default();
-        if totals.last_event != self.events + 1 {
-            totals.last_event = self.events + 1;
-            totals.events += 1;
-        }
-        totals.orders += 1;
-        totals.tickets += facts.tickets.len() as u32;
-    }
-
-    /// Returns the rows after all events have been added. Buyers with the most events come first.
-    pub fn into_rows(self) -> Vec<(Pseudonym, Row)> {
-        let mut returning = Vec::from_iter(self.buyers.into_iter().filter(|(_, totals)| totals.events > 1));
-        returning.sort_by_key(|(buyer, totals)| (Reverse((totals.events, totals.tickets)), buyer.0));
-        let rows = returning.into_iter().map(|(buyer, totals)| {
-            // The prefix keeps a spreadsheet from reading the pseudonym as a number.
-            let mut row = vec![Cell::Text(format!("p{:016x}", buyer.0))];
-            row.extend([totals.events, totals.orders, totals.tickets].map(Cell::count));
-            (buyer, row)
-        });
-        rows.collect()
-    }
-}
-
-impl Tally for ReturningBuyers {
-    fn columns(&self) -> &'static [Column] {
-        const { &[Column::new("pseudonym", Text), Column::new("events", Count), ORDERS, TICKETS] }
-    }
-
-    fn add(&mut self, event: &EventFacts, facts: &OrderFacts) {
-        let order = &facts.order;
-        let is_anonymous = order.buyer.0 == 0;
-        if !facts.is_paid() || is_anonymous {
-            return;
-        }
-        // Two shops may reuse customer numbers. If they share their buyers, one placeholder stands for all shops.
-        let partner = if event.shares_buyers { PartnerId(u32::MAX) } else { order.partner };
-        self.add_for(Pseudonym::of(&self.key, partner, order.buyer), facts);
-    }
-
-    /// Only marks the end of an event. The rows span all events, so they come from `into_rows`.
-    fn rows(&mut self, _: &EventFacts) -> Vec<Row> {
-        self.events += 1;
-        Vec::new()
     }
 }

@@ -90,21 +90,6 @@ fn pace_includes_empty_weeks_and_counts_late_sales_in_week_zero() {
 }
 
 #[test]
-fn same_customer_number_at_two_shops_is_two_buyers() {
-    let mut buyers = ReturningBuyers::new([7; 32]);
-    let purchase = |buyer| order("2027-01-12", 2, buyer);
-    // Each pair is (shop, customer number). Customer 0 is anonymous.
-    let first_event = [(1, 1001), (1, 1002), (1, 1003), (1, 1003), (1, 0)];
-    report(&mut buyers, &first_event.map(purchase), &[]);
-    let second_event = [(1, 1001), (2, 1002), (1, 1001), (1, 0)];
-    report(&mut buyers, &second_event.map(purchase), &[]);
-    let rows = Vec::from_iter(buyers.into_rows().into_iter().map(|(_, row)| row));
-    assert_eq!(rows.len(), 1);
-    // Only customer 1001 came back, with two events, three orders and six tickets.
-    assert_eq!(rows[0][1..], [2, 3, 6].map(Cell::Count));
-}
-
-#[test]
 fn unsold_lease_seats_are_not_refunds() {
     // A lease is an order that assigns seats to an offline box office.
     let shrunk = |is_lease| OrderFacts { issued: 3, is_lease, ..order("2027-01-12", 1, (1, 1)) };

@@ -136,9 +136,11 @@ pub struct OpenOrderSearch {
 pub struct OpenOrders {
     /// At most 1,000. Within an event, reported orders come first, and the others by deadline.
     pub orders: Vec<OpenOrder>,
+    /// The number of events that are left out, because no node could read them just now.
+    pub events_elsewhere: usize,
 }
 
-#[derive(Serialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 pub struct OpenOrder {
     pub event_id: u64,
     pub event: String,

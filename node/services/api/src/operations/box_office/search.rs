@@ -1,4 +1,4 @@
-//! Searches the node's index for orders and holds, and cancels or releases them on a partner's behalf.
+//! Searches for orders and holds, and cancels or releases them on a partner's behalf.
 
 use onsale_auth::role::Right::*;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
@@ -8,7 +8,7 @@ use crate::requests::SearchQuery;
 use crate::responses::{Applied, HoldPage, HoldRow, OrderPage, OrderRow};
 
 operations! {
-    /// Searches this node's index for orders, oldest first.
+    /// Searches all events for orders, oldest first.
     SearchOrders: GET "/v1/orders" {
         policy: needs(ReadOrders).organiser_scoped(),
         query: SearchQuery,
@@ -22,7 +22,7 @@ operations! {
         response: OrderRow,
     }
 
-    /// Searches this node's index for holds, oldest first.
+    /// Searches all events for holds, oldest first.
     SearchHolds: GET "/v1/holds" {
         policy: needs(ReadOrders).organiser_scoped(),
         query: SearchQuery,

@@ -5,7 +5,7 @@ use onsale_core::ids::SaleId;
 
 use crate::operation::{Recording, needs, operations};
 use crate::reports::{CSV, XLSX};
-use crate::requests::{self, FormatQuery};
+use crate::requests::{self, CodeQuery};
 use crate::responses::{CodesAdded, CodesRemoved};
 use crate::shared_codes::{self, SharedOffers};
 use crate::table::Table;
@@ -15,7 +15,7 @@ operations! {
     ListCodes: GET "/v1/events/{event_id}/codes" {
         policy: needs(ManageEvents).recorded(Recording::Always),
         path: { event_id: SaleId },
-        query: FormatQuery,
+        query: CodeQuery,
         response: Table,
         output: Reply,
         docs: |docs| docs.exports(),

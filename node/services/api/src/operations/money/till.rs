@@ -264,7 +264,7 @@ impl TillReport {
     }
 }
 
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakingsQuery {
     /// Limits the takings to one cash session. Without it, a caller who lacks `money:read` gets only their own.

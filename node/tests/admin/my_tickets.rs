@@ -1,0 +1,67 @@
+//! A buyer's list of orders follows purchases at once, and outlives the groups that are down.
+
+use onsale_proto::channel::v1 as pb;
+use tonic::Status;
+
+use crate::admin::client::until;
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id};
+
+const ADA: &str = "ada@example.org";
+
+fn ada() -> Option<pb::Person> {
+    Some(pb::Person { known_by: Some(pb::person::KnownBy::Mail(ADA.into())), is_verified: true })
+}
+
+fn buy(node: &TestNode, event_id: u64, mail: &str) {
+    let request = pb::DescribeOrderRequest {
+        event_id,
+        order_id: node.order(best_hold(event_id, 1)),
+        idempotency_key: id(),
+        contact: Some(pb::Contact { mail: mail.into(), ..Default::default() }),
+        ..Default::default()
+    };
+    until("the order has a contact", || node.shop_send("describe_order", request.clone()).ok());
+}
+
+/// Returns the events of Ada's orders, by ID, and whether the list says that it is partial.
+fn list(node: &TestNode, allows_partial: bool) -> Result<(Vec<u64>, bool), Status> {
+    let request = pb::ListOrdersRequest { person: ada(), allows_partial };
+    let found: pb::ListOrdersResponse = node.shop_rpc("list_orders", request)?;
+    let mut events = Vec::from_iter(found.orders.iter().map(|it| it.event_id));
+    events.sort_unstable();
+    Ok((events, found.is_partial))
+}
+
+/// Opens events until one has the wanted leader, and returns its ID and that leader.
+fn open_event(node: &TestNode, organiser: &str, is_wanted: impl Fn(u64) -> bool) -> (u64, u64) {
+    until("an event has the wanted leader", || {
+        let event = node.add_event(organiser);
+        let leader = node.get(&format!("/v1/events/{event}"))["leader"].as_u64().filter(|it| is_wanted(*it))?;
+        node.put_on_sale(event);
+        Some((event, leader))
+    })
+}
+
+#[test]
+fn list_shows_the_rest_while_a_group_is_down_and_erasure_refuses() {
+    let mut node = TestNode::start_first_of(3, |config| config.cluster.replicas = 1);
+    let first = node.local.nodes()[0].id;
+    let (near, _) = open_event(&node, OPERA, |leader| leader == first);
+    let (far, far_node) = open_event(&node, CIRCUS, |leader| leader != first);
+    buy(&node, near, ADA);
+    buy(&node, far, "bob@example.org");
+    // After two lists, the groups remember both events.
+    for _ in 0..3 {
+        assert_eq!(until("the list is read", || list(&node, false).ok()), (vec![near], false));
+    }
+    buy(&node, far, ADA);
+    assert_eq!(until("the list is read", || list(&node, false).ok()), (vec![near, far], false));
+    until("the list is whole", || list(&node, true).ok().filter(|it| *it == (vec![near, far], false)));
+
+    let index = node.local.index_of(far_node).unwrap();
+    node.local.kill(index);
+    until("the list says that it is partial", || list(&node, true).ok().filter(|it| *it == (vec![near], true)));
+    assert!(list(&node, false).is_err());
+    assert!(node.shop_send("erase_subject", pb::EraseSubjectRequest { person: ada() }).is_err());
+    until("nothing was erased", || list(&node, true).ok().filter(|it| it.0 == [near]));
+}
