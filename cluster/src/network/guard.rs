@@ -16,6 +16,7 @@ use tonic::codegen::http;
 use tower::{Layer, Service};
 
 use super::fence::{EXPELLED, Fence};
+use super::incoming::Origin;
 use super::introduction::{FROM_HEADER, RUN_ID_HEADER, TO_HEADER, WRONG_INCARNATION};
 use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
@@ -126,9 +127,10 @@ impl GuardLayer {
         if !self.secret.verify(headers, is_handshake) {
             return Err(Status::unauthenticated("the caller is not authenticated as a peer"));
         }
+        let origin = request.extensions().get::<Origin>();
         let text = |header| headers.get(header).and_then(|value| value.to_str().ok());
         let identity = |header| text(header).and_then(Identity::parse);
-        if let Some(ClientIdentity::Node(certified)) = request.extensions().get()
+        if let Some(Origin { certified: ClientIdentity::Node(certified), .. }) = origin
             && identity(FROM_HEADER).is_none_or(|from| from.node != *certified)
         {
             return Err(Status::unauthenticated(format!(
@@ -140,7 +142,7 @@ impl GuardLayer {
             return Ok(());
         }
         // The handshake stays open to a removed node, which learns of its removal there.
-        if let Some(ClientIdentity::Node(certified)) = request.extensions().get()
+        if let Some(Origin { certified: ClientIdentity::Node(certified), .. }) = origin
             && self.map.map().has_removed(*certified)
         {
             return Err(Status::unauthenticated(format!("node {certified} was removed from the cluster")));
@@ -157,6 +159,10 @@ impl GuardLayer {
         // `planted` enables a deliberate bug in mutation tests.
         let is_addressed = self.dir.matches(to.incarnation) || planted(Bug::NameUnchecked);
         if to.node == self.dir.id.node && is_addressed {
+            // However quiet a peer is, strangers who fill the listener's budget must not displace it.
+            if let Some(origin) = origin {
+                origin.activity.keep_open();
+            }
             return Ok(());
         }
         // The node ID is right but the directory is not, so this node may have lost its data or started without its

@@ -23,6 +23,7 @@ pub(crate) struct State {
     used_ms: AtomicU64,
     calls: AtomicUsize,
     counts_writes: AtomicBool,
+    is_kept: AtomicBool,
     is_closed: AtomicBool,
     /// The task that waits for the socket.
     waker: AtomicWaker,
@@ -55,6 +56,13 @@ impl Activity {
     pub fn ignore_writes(&self) {
         if let Some(state) = &self.0 {
             state.counts_writes.store(false, Relaxed);
+        }
+    }
+
+    /// Keeps the connection from ever being idle again. Its server must trust the client, and notice if it has gone.
+    pub fn keep_open(&self) {
+        if let Some(state) = &self.0 {
+            state.is_kept.store(true, Relaxed);
         }
     }
 
@@ -135,13 +143,14 @@ impl State {
             used_ms: AtomicU64::new(0),
             calls: AtomicUsize::new(0),
             counts_writes: AtomicBool::new(true),
+            is_kept: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
             waker: AtomicWaker::new(),
         }
     }
 
     pub(crate) fn idle_since(&self) -> Option<Instant> {
-        let is_idle = self.calls.load(Acquire) == 0;
+        let is_idle = self.calls.load(Acquire) == 0 && !self.is_kept.load(Relaxed);
         is_idle.then(|| self.opened + Duration::from_millis(self.used_ms.load(Relaxed)))
     }
 

@@ -74,6 +74,19 @@ async fn newcomer_replaces_the_longest_idle_connection_and_never_a_call() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn kept_connection_outlasts_a_flood_and_the_idle_limit() {
+    let budget = Budget::at_most(Port::Peers, 2);
+    let mut peer = Echo::open(&budget).await;
+    peer.activity.keep_open();
+    let mut flood = Vec::new();
+    for _ in 0..5 {
+        flood.push(Echo::open(&budget).await);
+    }
+    sleep(2 * IDLE_MAX).await;
+    assert!(peer.answers().await && !flood[4].answers().await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn connection_that_only_answers_pings_is_idle() {
     let mut echo = Echo::open(&Budget::new(Port::Partners)).await;
     echo.activity.ignore_writes();
