@@ -5,7 +5,7 @@
 //! stops sending and gives its slots back, because other events and sign-in emails share the connections.
 
 use std::cell::{Cell, OnceCell};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering, fence};
 use std::sync::{Arc, Weak};
 
 use tokio::runtime::Handle;
@@ -38,7 +38,15 @@ pub struct Claim {
 pub(crate) struct Transfer(Arc<AtomicBool>);
 
 impl Transfer {
+    /// Marks the transfer before the claim's last check. With the fences, either that check sees a cancellation, or
+    /// the session that has cancelled sees the mark.
+    fn begin(&self) {
+        self.0.store(true, Ordering::SeqCst);
+        fence(Ordering::SeqCst);
+    }
+
     pub(crate) fn has_begun(&self) -> bool {
+        fence(Ordering::SeqCst);
         self.0.load(Ordering::SeqCst)
     }
 }
@@ -122,9 +130,12 @@ impl Claim {
     pub fn wait(&self) -> bool {
         let acquire = || Handle::current().block_on(Arc::clone(&self.slots).acquire_owned()).ok();
         let is_wanted = || self.recorder.strong_count() > 0;
-        let may_send = is_wanted() && self.slot.get_or_init(acquire).is_some() && is_wanted();
+        let has_slot = is_wanted() && self.slot.get_or_init(acquire).is_some();
+        if has_slot {
+            self.transfer.begin();
+        }
+        let may_send = has_slot && is_wanted();
         self.was_refused.set(!may_send);
-        self.transfer.0.fetch_or(may_send, Ordering::SeqCst);
         may_send
     }
 
