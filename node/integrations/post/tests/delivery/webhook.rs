@@ -4,6 +4,7 @@
 
 use std::io::{self, Read, Write};
 use std::net::TcpListener;
+use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_mocks::http::{Request, respond_with};
@@ -173,7 +174,43 @@ async fn partner_endpoint_sends_while_others_stall() {
             endpoint.deliver(&message()).await.unwrap();
         }
     }
-    let mut talkative = partner_endpoint(endless("HTTP/1.1 200 OK\r\n\r\n", "x".repeat(20_000))).await;
-    talkative.deliver(&message()).await.unwrap();
+    let talkative = onsale_mocks::http::serve(|_, mut stream| {
+        stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+        io::copy(&mut io::repeat(b'x'), &mut stream).map(drop)
+    });
+    partner_endpoint(talkative.port()).await.deliver(&message()).await.unwrap();
     assert!(stalled.try_join_next().is_none());
+}
+
+/// An endpoint trusts only the system's CA certificates, so the test runs again in a process that has its own.
+#[tokio::test]
+async fn partner_endpoint_needs_a_trusted_certificate_for_its_host() {
+    const NAME: &str = "webhook::partner_endpoint_needs_a_trusted_certificate_for_its_host";
+    const PORTS: &str = "ONSALE_TEST_RECEIVER_PORTS";
+    if let Ok(ports) = std::env::var(PORTS) {
+        let (secrets, allowed) = ([SECRET.to_owned()], ["127.0.0.1".to_owned()]);
+        let cases = [("localhost", true), ("127.0.0.1", false), ("localhost", false)];
+        for (port, (host, is_trusted)) in ports.split(' ').zip(cases) {
+            let url = format!("https://{host}:{port}/hook");
+            let mut endpoint = onsale_post::Endpoint::open(&url, &secrets, &allowed).await.unwrap();
+            let outcome = endpoint.deliver(&message()).await;
+            if is_trusted {
+                outcome.unwrap();
+                // The receiver accepts only one connection.
+                endpoint.deliver(&message()).await.unwrap();
+            } else {
+                let reason = outcome.unwrap_err().reason();
+                assert!(reason.contains("certificate"), "{url}: {reason}");
+            }
+        }
+        return;
+    }
+    let trusted = Arc::new(Identity::new("localhost"));
+    let identities = [Arc::clone(&trusted), Arc::clone(&trusted), Arc::new(Identity::new("localhost"))];
+    let ports = identities.map(|it| serve(move |stream| receive(it.wrap(stream), "200 OK")).to_string());
+    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", NAME]).env(PORTS, ports.join(" "));
+    let output = child.env("SSL_CERT_FILE", trusted.ca_cert()).env_remove("SSL_CERT_DIR").output().unwrap();
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && report.contains(" 1 passed"), "{report}");
 }
