@@ -77,13 +77,13 @@ impl BoxOfficeAdmin {
         let mut found = Vec::from_iter(parts.into_iter().flatten());
         found.sort_by_key(|it| Reverse(it.order.event_id));
         found.truncate(ROWS_MAX);
-        let disclosed = BTreeSet::from_iter(found.iter().filter(|it| it.has_personal_data).map(|it| it.order.event_id));
-        for event_id in disclosed {
-            self.node.audit_read(SaleId(event_id), DisclosureKind::List).await?;
-        }
+        let disclosed = found.iter().filter(|it| it.has_personal_data).map(|it| SaleId(it.order.event_id));
+        let disclosed = BTreeSet::from_iter(disclosed);
+        let unaudited = self.node.audit_reads(disclosed, DisclosureKind::List).await?;
+        found.retain(|it| !unaudited.contains(&SaleId(it.order.event_id)));
         Ok(OpenOrders {
             orders: found.into_iter().map(|it| it.order).collect(),
-            events_elsewhere: missing.events.len(),
+            events_elsewhere: missing.events.len() + unaudited.len(),
         })
     }
 

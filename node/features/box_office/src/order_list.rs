@@ -31,7 +31,7 @@ use onsale_reports::answers::AnswerColumns;
 use onsale_reports::lists::List;
 
 use self::find::{Criteria, FindOrders, Position, ReachEvents, Unavailable};
-use self::rows::ReadRows;
+use self::rows::{EventRows, ReadRows};
 use crate::BoxOfficeAdmin;
 
 /// A step ends after scanning this many orders, whether or not they match.
@@ -89,7 +89,8 @@ impl BoxOfficeAdmin {
             answers = self.node.read(&replica, move |sale: &Sale, _| AnswerColumns::of(sale, list)).await?;
         } else if query.format.is_some() {
             // A download that has begun can only break off, so refuse it first if it cannot be whole.
-            self.node.queries().ask_whole(ReachEvents {}, self.node.visible_event_ids(caller)).await?;
+            let reach = ReachEvents { is_audited: caller.role.may(Right::ReadPersonal) };
+            self.node.queries().ask_whole(reach, self.node.visible_event_ids(caller)).await?;
         }
         let is_page_of_all = event.is_none() && query.format.is_none();
         let criteria = Criteria {
@@ -188,7 +189,8 @@ impl OrderScan {
         Ok((parts, missing.events.into_iter().chain(skipped).collect()))
     }
 
-    /// Returns the rows of these orders, and records in the audit log whose personal data they show.
+    /// Returns the rows of these orders, and records in the audit log whose personal data they show. A page of all
+    /// events leaves out those whose read cannot be recorded.
     async fn rows_at(&mut self, positions: Vec<Position>) -> Answer<Vec<Row>> {
         let mut orders = BTreeMap::<u64, Vec<u32>>::new();
         for position in positions {
@@ -196,7 +198,7 @@ impl OrderScan {
         }
         let events = Vec::from_iter(orders.keys().copied().map(SaleId));
         let query = ReadRows { list: self.list, is_masked: self.criteria.is_masked, orders };
-        let mut read = Vec::new();
+        let mut read = Vec::<EventRows>::new();
         if self.event.is_some() {
             // The request was forwarded to a replica, which has the event's columns of answers.
             for event_id in events {
@@ -208,15 +210,20 @@ impl OrderScan {
             read.extend(parts.into_iter().flatten());
         }
         read.sort_by_key(|it| Reverse(it.event_id));
-        let mut rows = Vec::new();
-        for event in read {
-            let event_id = SaleId(event.event_id);
-            if event.has_personal_data && self.audited != Some(event_id) {
-                self.node.audit_read(event_id, DisclosureKind::List).await?;
-                self.audited = Some(event_id);
+        let disclosed = Vec::from_iter(read.iter().filter(|it| it.has_personal_data).map(|it| SaleId(it.event_id)));
+        if self.criteria.unavailable == Unavailable::LeaveOut {
+            let mut unaudited = self.node.audit_reads(BTreeSet::from_iter(disclosed), DisclosureKind::List).await?;
+            read.retain(|it| !unaudited.contains(&SaleId(it.event_id)));
+            self.missing.append(&mut unaudited);
+        } else {
+            for event_id in disclosed {
+                if self.audited != Some(event_id) {
+                    self.node.audit_read(event_id, DisclosureKind::List).await?;
+                    self.audited = Some(event_id);
+                }
             }
-            rows.extend(event.rows.into_iter().map(|row| Vec::from_iter(row.into_iter().map(Cell::from))));
         }
-        Ok(rows)
+        let rows = read.into_iter().flat_map(|event| event.rows);
+        Ok(rows.map(|row| Vec::from_iter(row.into_iter().map(Cell::from))).collect())
     }
 }

@@ -50,9 +50,12 @@ impl CustomerAdmin {
         call: &Call,
         GetCustomer { customer_id: Id(id) }: GetCustomer,
     ) -> Answer<CustomerDetails> {
-        let loaded = self.load_customer(&call.caller, id, HISTORY_MAX).await?;
-        self.audit_contacts(BTreeSet::from_iter(loaded.contacts.iter().map(|it| it.event)), DisclosureKind::Order)
-            .await?;
+        let mut loaded = self.load_customer(&call.caller, id, HISTORY_MAX).await?;
+        let audited = self.keep_audited(&mut loaded.contacts, DisclosureKind::Order).await?;
+        if loaded.contacts.is_empty() {
+            audited.map_err(unavailable)?;
+        }
+        loaded.outcome = loaded.outcome.and(audited);
         let memberships = Box::pin(self.memberships_of(&loaded)).await;
         let mut is_complete = loaded.outcome.is_ok() && memberships.is_ok();
         let mut marketing = None;
@@ -108,6 +111,18 @@ impl CustomerAdmin {
             contacts,
             marketing,
         })
+    }
+
+    /// Records the read of these contacts, and removes those for which that fails. The inner error says that it did.
+    pub(crate) async fn keep_audited(
+        &self,
+        contacts: &mut Vec<Found>,
+        kind: DisclosureKind,
+    ) -> Answer<Result<(), Unavailable>> {
+        let events = BTreeSet::from_iter(contacts.iter().map(|it| it.event));
+        let unaudited = self.node.audit_reads(events, kind).await?;
+        contacts.retain(|it| !unaudited.contains(&it.event));
+        Ok(unaudited.first().map_or(Ok(()), |event| Err(Unavailable(*event))))
     }
 
     pub(crate) async fn audit_contacts(&self, events: BTreeSet<SaleId>, kind: DisclosureKind) -> Answer<()> {

@@ -127,7 +127,7 @@ impl CustomerAdmin {
         let (mut columns, mut rows) = (COLUMNS.to_vec(), Vec::from_iter(buyers.iter().map(ReturningBuyer::row)));
         if with_names {
             columns.extend(["name", "email", "phone", "customer_id"].map(|name| Column::new(name, Kind::Text)));
-            self.add_buyer_names(caller, buyers, &mut rows).await?;
+            header.events_elsewhere += self.add_buyer_names(caller, buyers, &mut rows).await?;
             rows.iter_mut().for_each(|row| row.resize(columns.len(), Cell::Empty));
         }
         let mut table = blocking(move || Table::new(header, &columns, rows)).await?;
@@ -262,16 +262,19 @@ impl CustomerAdmin {
         Ok(summary.map_err(|failure| self.node.read_failed(failure))?.digest)
     }
 
-    /// Appends each customer's name, addresses and ID to their row.
-    async fn add_buyer_names(&self, caller: &Caller, buyers: &[ReturningBuyer], rows: &mut [Row]) -> Answer<()> {
+    /// Appends each customer's name, addresses and ID to their row. Returns the number of events whose names are left
+    /// out, because their read cannot be recorded.
+    async fn add_buyer_names(&self, caller: &Caller, buyers: &[ReturningBuyer], rows: &mut [Row]) -> Answer<usize> {
         let mut by_event = BTreeMap::<SaleId, BTreeMap<u32, (usize, u128)>>::new();
         for (index, buyer) in buyers.iter().enumerate() {
             if let Some(contact) = buyer.totals.contact {
                 by_event.entry(contact.event).or_default().insert(contact.number, (index, contact.customer));
             }
         }
+        let events = BTreeSet::from_iter(by_event.keys().copied());
+        let unaudited = self.node.audit_reads(events, DisclosureKind::List).await?;
+        by_event.retain(|event, _| !unaudited.contains(event));
         for (event, mut wanted) in by_event {
-            self.node.audit_read(event, DisclosureKind::List).await?;
             let (client, organiser) = (self.customer_client()?, self.node.event_entry(event)?.organiser);
             let numbers = Vec::from_iter(wanted.keys().copied());
             for page in numbers.chunks(PAGE_SIZE) {
@@ -286,6 +289,6 @@ impl CustomerAdmin {
                 }
             }
         }
-        Ok(())
+        Ok(unaudited.len())
     }
 }

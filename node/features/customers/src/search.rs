@@ -95,18 +95,17 @@ impl CustomerAdmin {
             page.entry(name).or_default().push(customer);
         }
 
-        let (mut rows, mut events) = (Vec::new(), BTreeSet::new());
+        let mut rows = Vec::new();
         for (name, customers) in page {
-            let (contacts, read) = client.contacts(name, &customers, viewer).await;
+            let (mut contacts, read) = client.contacts(name, &customers, viewer).await;
             is_complete &= read.is_ok();
+            is_complete &= self.keep_audited(&mut contacts, DisclosureKind::List).await?.is_ok();
             let marketing = self.visible_consents(caller, name, &customers).await?;
             if marketing.active().any(|it| contacts.iter().all(|found| found.key != it.key)) {
                 client.audit_consents(name, DisclosureKind::List).await.map_err(unavailable)?;
             }
-            events.extend(contacts.iter().map(|it| it.event));
             rows.extend(customers.iter().filter_map(|it| Some((it.id, summary(name, it, &contacts, &marketing)?))));
         }
-        self.audit_contacts(events, DisclosureKind::List).await?;
         rows.sort_by_key(|(id, _)| Reverse(*id));
         Ok(CustomerList {
             customers: rows.into_iter().map(|(_, row)| row).collect(),

@@ -21,7 +21,7 @@ use onsale_domain::Sale;
 use onsale_domain::customers::Viewer;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::archive::order_filter::OrderQuery;
-use onsale_engine::query::{Query, Share, SortedPage, wire};
+use onsale_engine::query::{Freshness, Query, Share, SortedPage, wire};
 use onsale_reports::order_search::{self, OrderSearch};
 use serde::{Deserialize, Serialize};
 
@@ -144,11 +144,18 @@ impl Found {
 
 /// Fails unless every event can be read. It loads no archived event.
 #[derive(Serialize, Deserialize)]
-pub(super) struct ReachEvents {}
+pub(super) struct ReachEvents {
+    /// Whether the reads will be recorded in the audit log, for which each group needs a quorum.
+    pub is_audited: bool,
+}
 
 impl Query for ReachEvents {
     const NAME: &'static str = "box_office.reach_events";
     type Part = ();
+
+    fn freshness(&self) -> Freshness {
+        if self.is_audited { Freshness::Latest } else { Freshness::Any }
+    }
 }
 
 impl BoxOfficeAdmin {
