@@ -47,14 +47,16 @@ fn added_codes_work_once_and_survive_the_price_file() {
     let row = json!(["00-GRÜN", "guests", null, "added", 1, 0, 1, "2", "20.00", "EUR"]);
     until("the report has the order", || (send(get(&path("codes")), 0)["rows"][0] == row).then_some(()));
 
-    // Pages have every code once, in the order of one long page.
-    let all = send(get(&path("codes?page_size=5000")), 1);
-    let (mut page, mut paged) = (send(get(&path("codes")), 2), Vec::new());
+    // Pages have every code once, in the order of one long page, and the totals of all codes.
+    let all = send(get(&path("codes")), 0);
+    let totals = json!([null, null, null, null, 2, 2999, 2, null, "40.00", "EUR"]);
+    let (mut page, mut paged) = (send(get(&path("codes?page_size=1000")), 0), Vec::new());
     assert_eq!((page["rows"].as_array().unwrap().len(), &page["rows_in_all"]), (1000, &json!(3001)));
     loop {
+        assert_eq!((&page["totals"], &page["totals_by_currency"]), (&totals, &json!([totals])));
         paged.extend(page["rows"].as_array().unwrap().iter().map(|row| row[0].clone()));
         let Some(next) = page["next_page"].as_str().map(str::to_owned) else { break };
-        page = send(get(&path(&format!("codes?page={next}"))), 0);
+        page = send(get(&path(&format!("codes?page_size=1000&page={next}"))), 0);
     }
     assert_eq!(paged.len(), 3001);
     assert!(paged.iter().eq(all["rows"].as_array().unwrap().iter().map(|row| &row[0])));

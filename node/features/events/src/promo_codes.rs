@@ -15,7 +15,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::{CodeFile, display, generate, noun, read_file};
 use onsale_api::requests::code_target;
 use onsale_api::responses::{CodesAdded, CodesRemoved};
-use onsale_api::table::Table;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::orders::PriceList;
 use onsale_core::price::List;
@@ -25,7 +24,7 @@ use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::promotions::shared_codes::offers::CODES_MAX;
 use onsale_engine::shared_codes::allowances;
-use onsale_reports::promo_codes::{COLUMNS, CodeList, CodeReport, CodeUsage};
+use onsale_reports::promo_codes::{CodeList, CodeReport, CodeUsage};
 use onsale_units::text::{find, fold};
 use onsale_units::{Message, message};
 use tokio::sync::OwnedMutexGuard;
@@ -58,25 +57,16 @@ impl EventAdmin {
         let list = self.code_list(event_id, prices, added).await?;
         let usage = self.node.summary(&replica, CodeUsage::default()).await?;
         let wanted = page.range();
-        let mut report = blocking(move || CodeReport::new(&list, &usage, wanted)).await?;
+        let mut report = blocking(move || CodeReport::new(list, usage, wanted)).await?;
         let queries;
         (queries, report) = self.node.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
         report.set_allowances(allowances(&**self.node.router(), queries).await);
-        let mut rows = Vec::new();
-        loop {
-            let read = self.node.read(&replica, move |sale, _| {
-                let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
-                (report, rows)
-            });
-            let more;
-            (report, more) = read.await?;
-            if more.is_empty() {
-                let about = self.node.report_header("code-usage", Some(&event));
-                let table = blocking(move || Table::new(about, &COLUMNS, rows)).await?;
-                return request.reply(page.of_table(table, report.rows_in_all));
-            }
-            rows.extend(more);
+        let mut is_read = false;
+        while !is_read {
+            (is_read, report) = self.node.read(&replica, move |sale, _| (report.step(sale, PAGE_SIZE), report)).await?;
         }
+        let (about, rows_in_all) = (self.node.report_header("code-usage", Some(&event)), report.rows_in_all());
+        request.reply(page.of_table(report.into_table(about), rows_in_all))
     }
 
     /// Returns the sorted codes, which are kept until they change.

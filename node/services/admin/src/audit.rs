@@ -48,8 +48,8 @@ impl LocalNode {
         self.run_service(event_id, IdempotencyKey::NONE, note).await.map(drop)
     }
 
-    /// Like `audit_read`, for a page that spans events. A replica can supply data while its group has no quorum to record
-    /// the read, so this returns the events that could not be recorded. Their personal data must not be shown.
+    /// Like `audit_read`, for a page that spans events. A replica can supply data while its group has no quorum to
+    /// record the read, so this returns the events that could not be recorded. Their personal data must not be shown.
     pub fn audit_reads(
         &self,
         events: BTreeSet<SaleId>,

@@ -13,7 +13,6 @@ use crate::time_zone::Local;
 
 /// The most rows of a report in JSON.
 pub const JSON_ROWS_MAX: usize = 5_000;
-const DEFAULT_PAGE_ROWS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -253,7 +252,7 @@ impl RowPage {
             }
             return Ok(RowPage { first: 0, size: usize::MAX });
         }
-        let size = size.unwrap_or(DEFAULT_PAGE_ROWS);
+        let size = size.unwrap_or(JSON_ROWS_MAX);
         if !(1..=JSON_ROWS_MAX).contains(&size) {
             return invalid(format!("page_size: must be 1 to {JSON_ROWS_MAX}, not {size}"));
         }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use onsale_api::promo_codes::display;
-use onsale_api::table::{Cell, Column, Kind, Row};
+use onsale_api::table::{Cell, Column, Kind, Provenance, Row, Table};
 use onsale_core::ids::SaleId;
 use onsale_core::order::OrderState;
 use onsale_core::orders::PriceList;
@@ -16,7 +16,7 @@ use onsale_domain::promotions::shared_codes::offers::GetAllowance;
 
 use crate::summary::{Position, Summary};
 
-pub const COLUMNS: [Column; 10] = [
+const COLUMNS: [Column; 10] = [
     Column::new("code", Kind::Text),
     Column::new("rule", Kind::Text),
     Column::new("ticket_type", Kind::Text),
@@ -59,14 +59,30 @@ struct Usage {
     discount: i64,
 }
 
-/// The rows of one page, or of an export. They are read one by one, so that the sale can keep selling in between.
+/// The rows of one page or of an export, and the totals of all codes. It is read in steps, so that the sale can keep
+/// selling in between.
 pub struct CodeReport {
-    prices: Arc<PriceList>,
-    /// A code that was removed has no source.
-    codes: BTreeMap<Code, (Option<&'static str>, Usage)>,
+    list: Arc<CodeList>,
+    usage: Arc<CodeUsage>,
+    /// The codes that were used and then removed, sorted.
+    removed: Vec<Code>,
     /// The uses that other events have left of shared codes.
     allowances: Vec<Allowance>,
-    pub rows_in_all: usize,
+    valid_read: usize,
+    removed_read: usize,
+    wanted: Range<usize>,
+    rows: Vec<Row>,
+    totals: Figures,
+}
+
+/// The summed columns, of one code or of all.
+#[derive(Clone, Copy, Default)]
+struct Figures {
+    uses: u64,
+    /// `None` if there is no limit.
+    left: Option<u64>,
+    orders: usize,
+    discount: i64,
 }
 
 impl CodeList {
@@ -133,26 +149,56 @@ impl Summary for CodeUsage {
     }
 }
 
+impl Figures {
+    fn add(&mut self, more: Figures) {
+        self.uses += more.uses;
+        self.left = self.left.into_iter().chain(more.left).reduce(u64::saturating_add);
+        self.orders += more.orders;
+        self.discount = self.discount.saturating_add(more.discount);
+    }
+
+    fn row(self, names: [Cell; 4], order_numbers: Cell, prices: &PriceList) -> Row {
+        let mut row = Vec::from(names);
+        row.extend([
+            Cell::count(self.uses),
+            self.left.map_or(Cell::Empty, Cell::count),
+            Cell::count(self.orders),
+            order_numbers,
+            Cell::Money(self.discount, prices.list.decimals),
+            Cell::text(&prices.list.currency),
+        ]);
+        row
+    }
+}
+
 impl CodeReport {
-    /// Selects `rows` from the valid codes and the removed ones that have been used.
-    pub fn new(list: &CodeList, usage: &CodeUsage, rows: Range<usize>) -> CodeReport {
+    /// Covers the valid codes and the removed ones that have been used. Only the `wanted` ones become rows.
+    pub fn new(list: Arc<CodeList>, usage: Arc<CodeUsage>, wanted: Range<usize>) -> CodeReport {
         let is_removed = |code: &&Code| list.codes.binary_search_by(|(valid, _)| valid.cmp(*code)).is_err();
-        let removed = Vec::from_iter(usage.codes.keys().filter(is_removed).map(|code| (code, None)));
-        let rows_in_all = list.codes.len() + removed.len();
-        let mut first = Vec::from_iter(list.codes.iter().take(rows.end).map(|(code, source)| (code, Some(*source))));
-        first.extend(removed);
-        first.sort_by_key(|(code, _)| *code);
-        let selected = first.into_iter().take(rows.end).skip(rows.start);
-        let codes =
-            selected.map(|(code, source)| (code.clone(), (source, usage.codes.get(code).cloned().unwrap_or_default())));
-        CodeReport { prices: Arc::clone(&list.prices), codes: codes.collect(), allowances: Vec::new(), rows_in_all }
+        let removed = Vec::from_iter(usage.codes.keys().filter(is_removed).cloned());
+        CodeReport {
+            list,
+            usage,
+            removed,
+            allowances: Vec::new(),
+            valid_read: 0,
+            removed_read: 0,
+            wanted,
+            rows: Vec::new(),
+            totals: Figures::default(),
+        }
+    }
+
+    pub fn rows_in_all(&self) -> usize {
+        self.list.codes.len() + self.removed.len()
     }
 
     /// Returns what to ask which organiser for `set_allowances`.
     pub fn allowance_queries(&self, sale: &Sale) -> Vec<(SaleId, GetAllowance)> {
         let limited = sale.shared_offers().filter(|(.., terms)| terms.uses_per_code.is_some());
         Vec::from_iter(limited.map(|(organiser, offer, terms)| {
-            let codes = self.codes.keys().filter(|(target, _)| *target == terms.target);
+            let codes = self.list.codes.iter().map(|(code, _)| code).chain(&self.removed);
+            let codes = codes.filter(|(target, _)| *target == terms.target);
             let query = GetAllowance {
                 offer,
                 is_test: sale.rules().test_mode,
@@ -166,34 +212,61 @@ impl CodeReport {
         self.allowances = allowances;
     }
 
-    pub fn next_row(&mut self, sale: &Sale) -> Option<Row> {
-        let ((target, code), (source, usage)) = self.codes.pop_first()?;
-        let (list, uses) = (&self.prices.list, sale.code_uses(&target, &code));
-        // A removed code has no source, and no uses left.
+    /// Reads up to `size` codes, and returns whether all have been read.
+    pub fn step(&mut self, sale: &Sale, size: u32) -> bool {
+        for _ in 0..size {
+            let number = self.valid_read + self.removed_read;
+            let (code, source) = match (self.list.codes.get(self.valid_read), self.removed.get(self.removed_read)) {
+                (Some((valid, source)), removed) if removed.is_none_or(|removed| valid < removed) => {
+                    self.valid_read += 1;
+                    (valid, Some(*source))
+                }
+                (_, Some(removed)) => {
+                    self.removed_read += 1;
+                    (removed, None)
+                }
+                (_, None) => return true,
+            };
+            let figures = self.figures(sale, code, source);
+            self.totals.add(figures);
+            if self.wanted.contains(&number) {
+                let row = self.row(code, source, figures);
+                self.rows.push(row);
+            }
+        }
+        false
+    }
+
+    pub fn into_table(self, about: Provenance) -> Table {
+        let totals = self.totals.row([const { Cell::Empty }; 4], Cell::Empty, &self.list.prices);
+        let table = Table::new(about, &COLUMNS, Vec::from_iter((self.rows_in_all() > 0).then_some(totals)));
+        Table { rows_in_all: Some(self.rows_in_all()), rows: self.rows, ..table }
+    }
+
+    /// A removed code has no source, and no uses left.
+    fn figures(&self, sale: &Sale, key: &Code, source: Option<&str>) -> Figures {
+        let (target, code) = key;
+        let uses = sale.code_uses(target, code);
         let limit = match source {
-            Some(_) => target.audience_in(list).and_then(|audience| audience.code_limit()),
+            Some(_) => target.audience_in(&self.list.prices.list).and_then(|audience| audience.code_limit()),
             None => Some(0),
         };
-        let shared = self.allowances.iter().filter(|allowance| allowance.target == target);
+        let shared = self.allowances.iter().filter(|allowance| allowance.target == *target);
         let shared = shared
             .filter_map(|allowance| u32::try_from(*allowance.left.get(&Counter::Code { code: code.clone() })?).ok());
         let left = shared.chain(limit.map(|max| max.saturating_sub(uses))).min();
-        let id = |kind| {
-            if target.kind == kind { Cell::text(&target.id) } else { Cell::Empty }
-        };
-        let mut numbers: Vec<_> = usage.numbers.iter().map(u32::to_string).collect();
-        numbers.extend((usage.orders > ORDER_NUMBERS_MAX).then(|| "…".to_owned()));
-        Some(vec![
-            Cell::Text(display(&code)),
-            id(TargetKind::Rule),
-            id(TargetKind::TicketType),
-            Cell::text(source.unwrap_or("removed")),
-            Cell::count(uses),
-            left.map_or(Cell::Empty, Cell::count),
-            Cell::count(usage.orders),
-            Cell::Text(numbers.join(", ")),
-            Cell::Money(usage.discount, list.decimals),
-            Cell::text(&list.currency),
-        ])
+        let (orders, discount) = self.usage.codes.get(key).map_or((0, 0), |it| (it.orders, it.discount));
+        Figures { uses: u64::from(uses), left: left.map(u64::from), orders, discount }
+    }
+
+    fn row(&self, key: &Code, source: Option<&str>, figures: Figures) -> Row {
+        let (target, code) = key;
+        let id = |kind| if target.kind == kind { Cell::text(&target.id) } else { Cell::Empty };
+        let first_orders = self.usage.codes.get(key).into_iter().flat_map(|it| &it.numbers);
+        let mut numbers = Vec::from_iter(first_orders.map(u32::to_string));
+        numbers.extend((figures.orders > ORDER_NUMBERS_MAX).then(|| "…".to_owned()));
+        let source = Cell::text(source.unwrap_or("removed"));
+        let names = [Cell::Text(display(code)), id(TargetKind::Rule), id(TargetKind::TicketType), source];
+        figures.row(names, Cell::Text(numbers.join(", ")), &self.list.prices)
     }
 }

@@ -15,7 +15,7 @@ pub struct CodeQuery {
     pub format: Option<Format>,
     /// The `next_page` of the previous response.
     pub page: Option<String>,
-    /// Rows per page, from 1 to 5,000. Defaults to 1,000.
+    /// Rows per page, from 1 to 5,000. Defaults to 5,000.
     pub page_size: Option<usize>,
 }
 
