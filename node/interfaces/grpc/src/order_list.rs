@@ -41,7 +41,8 @@ pub(crate) async fn list(
         let mut findings = search.of_buyer(mail, if_unavailable).await.map_err(privacy::search_error)?;
         // A buyer's own tickets must open even while the organiser's customers are unavailable.
         let merged = search.add_merged(mail, Requester::Partner, &mut findings);
-        _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
+        let has_merged = matches!(tokio::time::timeout(MERGED_TIMEOUT, merged).await, Ok(Ok(())));
+        findings.is_partial |= allows_partial && !has_merged;
         let awaited = awaited_orders(&search, &findings).await?;
         (findings, awaited)
     } else {
