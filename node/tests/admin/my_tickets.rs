@@ -3,7 +3,7 @@
 use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
-use crate::admin::client::until;
+use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id};
 
 const ADA: &str = "ada@example.org";
@@ -64,4 +64,40 @@ fn list_shows_the_rest_while_a_group_is_down_and_erasure_refuses() {
     assert!(list(&node, false).is_err());
     assert!(node.shop_send("erase_subject", pb::EraseSubjectRequest { person: ada() }).is_err());
     until("nothing was erased", || list(&node, true).ok().filter(|it| it.0 == [near]));
+}
+
+#[test]
+fn lists_have_an_order_once_while_its_event_moves() {
+    let node = TestNode::start_first_of(1, |config| (config.cluster.sale_groups, config.sale.move_keep_s) = (2, 0));
+    let (event, _) = open_event(&node, OPERA, |_| true);
+    buy(&node, event, ADA);
+    // Returns whether both lists were whole. A list may be unavailable, but never wrong.
+    let check_lists = || {
+        let own = list(&node, false).ok().inspect(|it| assert_eq!(*it, (vec![event], false)));
+        let reply = node.call("GET", "/v1/reports/orders", "");
+        let staff = (reply.status == 200).then(|| reply.json()).filter(|it| it["about"]["events_elsewhere"] == 0);
+        let staff = staff.inspect(|it| assert_eq!(it["rows"].as_array().unwrap().len(), 1, "{it}"));
+        own.and(staff).map(drop)
+    };
+    // After two lists, the group remembers the event.
+    for _ in 0..3 {
+        until("the lists are whole", check_lists);
+    }
+    let (path, address) = (format!("/v1/events/{event}/move"), node.local.nodes()[0].http_address.clone());
+    let bearer = format!("Bearer {}", node.local.operator_key());
+    let home = node.get(&format!("/v1/events/{event}"))["group"].as_u64().unwrap();
+    for group in [3 - home, home] {
+        let body = serde_json::json!({ "group": group }).to_string();
+        let try_move = || {
+            let request = ApiCall::anonymous("POST", &path).header("authorization", &bearer).body(&body);
+            (request.send_to(&address).status == 200).then_some(())
+        };
+        std::thread::scope(|scope| {
+            let mover = scope.spawn(|| until("the event moves", try_move));
+            while !mover.is_finished() {
+                check_lists();
+            }
+        });
+        until("the lists are whole", check_lists);
+    }
 }
