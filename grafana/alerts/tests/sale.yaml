@@ -341,6 +341,9 @@ tests:
       - series: 'onsale_provider_unread_accounts{instance="n1",job="onsale"}'
         values: '0 1x40'
     alert_rule_test:
+      - eval_time: 30s
+        alertname: ProviderDifferences
+        exp_alerts: []
       - eval_time: 2m
         alertname: ProviderDifferences
         exp_alerts:
@@ -351,6 +354,7 @@ tests:
               runbook_url: /user/provider-differences.md
       - eval_time: 2m
         alertname: ProviderUnread
+        exp_alerts: []
       - eval_time: 6m
         alertname: ProviderUnread
         exp_alerts:
