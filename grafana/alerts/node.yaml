@@ -1,4 +1,4 @@
-# Nodes: availability, clocks, keys, certificates, disks, backups and the search index.
+# Nodes: availability, clocks, keys, certificates, disks, memory, backups and the search index.
 groups:
   - name: onsale-nodes
     interval: 15s
@@ -170,6 +170,14 @@ groups:
         annotations:
           summary: "The search index of {{ $labels.instance }} is unavailable"
           runbook_url: "{{ $externalURL }}/user/index-down.md"
+      - alert: MemoryRunningOut
+        expr: process_resident_memory_bytes{job="onsale"} / (onsale_node_memory_limit_bytes > 0) > 0.85
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory, and is killed at 100%"
+          runbook_url: "{{ $externalURL }}/user/memory-running-out.md"
       - alert: FilesRunningOut
         expr: process_open_fds{job="onsale"} / process_max_fds{job="onsale"} > 0.8
         for: 2m

@@ -490,6 +490,43 @@ tests:
       - eval_time: 8m
         alertname: IndexDown
         exp_alerts: []
+  - name: "MemoryRunningOut: one of two nodes uses nine tenths"
+    interval: 15s
+    input_series:
+      - series: 'process_resident_memory_bytes{instance="n1",job="onsale"}'
+        values: '1800x40'
+      - series: 'onsale_node_memory_limit_bytes{instance="n1",job="onsale"}'
+        values: '2000x40'
+      - series: 'process_resident_memory_bytes{instance="n2",job="onsale"}'
+        values: '1800x40'
+      - series: 'onsale_node_memory_limit_bytes{instance="n2",job="onsale"}'
+        values: '8000x40'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: MemoryRunningOut
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: "n1"
+              job: "onsale"
+            exp_annotations:
+              summary: "n1 uses 90% of its memory, and is killed at 100%"
+              runbook_url: /user/memory-running-out.md
+  - name: "MemoryRunningOut: a peak of one minute, and an unknown limit"
+    interval: 15s
+    input_series:
+      - series: 'process_resident_memory_bytes{instance="n1",job="onsale"}'
+        values: '1000x15 1900x4 1000x20'
+      - series: 'onsale_node_memory_limit_bytes{instance="n1",job="onsale"}'
+        values: '2000x40'
+      - series: 'process_resident_memory_bytes{instance="n2",job="onsale"}'
+        values: '1800x40'
+      - series: 'onsale_node_memory_limit_bytes{instance="n2",job="onsale"}'
+        values: '0x40'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: MemoryRunningOut
+        exp_alerts: []
   - name: "FilesRunningOut: nine of ten are open"
     interval: 15s
     input_series:

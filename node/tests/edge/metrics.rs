@@ -86,6 +86,7 @@ async fn metrics_follow_conventions_and_report_a_sale() {
     assert_eq!(node.metric("onsale_sale_oversold_seats"), 0.0);
     assert_eq!(node.metric("onsale_node_ready"), 1.0);
     assert!(node.metric("process_resident_memory_bytes") > 1e6);
+    assert!(node.metric("onsale_node_memory_limit_bytes") > node.metric("process_resident_memory_bytes"));
     assert!(node.metric("onsale_sale_round_seconds_count") > 0.0);
     assert!(node.metric("onsale_raft_snapshot_timestamp_seconds") > 1.7e9);
     assert_eq!(node.metric("onsale_build_info"), 1.0);

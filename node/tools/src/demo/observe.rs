@@ -58,6 +58,7 @@ const RUNBOOKS: &[(&str, &str)] = pages![
     "index-lag.md",
     "leadership-restless.md",
     "master-key-mismatch.md",
+    "memory-running-out.md",
     "money-unmatched.md",
     "node-down.md",
     "node-fenced.md",

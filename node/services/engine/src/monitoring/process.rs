@@ -1,18 +1,20 @@
-//! Exports Prometheus' standard `process_*` metrics, the build version and the number of usable CPUs. Values that
-//! `/proc` does not provide stay at zero.
+//! Exports Prometheus' standard `process_*` metrics, the build version, and the CPUs and memory that the process may
+//! use. Values that `/proc` does not provide stay at zero.
 
+use std::path::Path;
 use std::{fs, thread};
 
 use prometheus::core::Collector;
 use prometheus::{Counter, Gauge, IntGauge, IntGaugeVec, Opts, Registry};
 
-use super::usage::{cpu_of_stat, resident_of_statm};
+use super::usage::{cpu_of_stat, memory_limit, resident_of_statm};
 use super::{OnScrape, Scraped};
 
 /// Reads `/proc/self` at each scrape.
 pub struct Process {
     cpu: Counter,
     resident: Gauge,
+    memory_limit: Gauge,
     open_files: Gauge,
     open_files_max: Gauge,
     threads: Gauge,
@@ -24,6 +26,10 @@ impl Process {
         let process = Process {
             cpu: Counter::new("process_cpu_seconds_total", "CPU time of the process, in seconds.")?,
             resident: Gauge::new("process_resident_memory_bytes", "Resident memory of the process, in bytes.")?,
+            memory_limit: Gauge::new(
+                "onsale_node_memory_limit_bytes",
+                "Memory that the process may use: the limit of its container or unit, or else the machine's memory.",
+            )?,
             open_files: Gauge::new("process_open_fds", "Open file descriptors.")?,
             open_files_max: Gauge::new("process_max_fds", "Maximum number of open file descriptors.")?,
             threads: Gauge::new("process_threads", "Threads of the process.")?,
@@ -56,6 +62,10 @@ impl Scraped for Process {
         if let Some(bytes) = read("statm").as_deref().and_then(resident_of_statm) {
             self.resident.set(bytes as f64);
         }
+        // A container's limit can change while it runs.
+        if let Some(bytes) = memory_limit(&read("cgroup").unwrap_or_default(), Path::new("/sys/fs/cgroup")) {
+            self.memory_limit.set(bytes as f64);
+        }
         if let Ok(files) = fs::read_dir("/proc/self/fd") {
             self.open_files.set(files.count() as f64);
         }
@@ -68,7 +78,15 @@ impl Scraped for Process {
     }
 
     fn collectors(&self) -> Vec<&dyn Collector> {
-        vec![&self.cpu, &self.resident, &self.open_files, &self.open_files_max, &self.threads, &self.started]
+        vec![
+            &self.cpu,
+            &self.resident,
+            &self.memory_limit,
+            &self.open_files,
+            &self.open_files_max,
+            &self.threads,
+            &self.started,
+        ]
     }
 }
 
