@@ -1,4 +1,5 @@
-# Prometheus for a cluster on one machine (config/three). Run it from the repository root:
+# The configuration of Prometheus. config/deploy/prepare copies it, and fills in a cluster's nodes, key and paths.
+# Unchanged, it watches a cluster on one machine (config/three). Run it from the repository root:
 #
 #   prometheus --config.file=grafana/prometheus.yaml --web.user-assets=grafana/runbooks \
 #     --web.external-url=http://HOST:9090
@@ -34,3 +35,6 @@ scrape_configs:
   - job_name: onsale-shop
     static_configs:
       - targets: []
+    # compose-shop.yaml mounts this file. It need not exist.
+    file_sd_configs:
+      - files: [/etc/prometheus/shop-targets.yaml]

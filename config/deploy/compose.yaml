@@ -1,4 +1,4 @@
-# Three nodes, Prometheus and Grafana on one machine. See docs/operator/deploy.md.
+# Three nodes, Prometheus, Alertmanager and Grafana on one machine. See docs/operator/deploy.md.
 name: onsale
 
 x-confined: &confined
@@ -39,6 +39,7 @@ services:
       - ${ONSALE_CLUSTER}/node-2:/etc/onsale:ro
       - data-2:/var/lib/onsale
 
+  # prepare copies this service for each further node.
   onsale-3:
     <<: *node
     hostname: onsale-3
@@ -65,6 +66,19 @@ services:
       - ../../grafana/runbooks:/etc/prometheus/runbooks:ro
       - prometheus:/prometheus
 
+  alertmanager:
+    <<: *confined
+    image: prom/alertmanager:v0.28.1
+    command:
+      - --config.file=/etc/alertmanager/alertmanager.yaml
+      - --storage.path=/alertmanager
+      - --cluster.listen-address=
+      - --web.external-url=http://localhost:9093
+    ports: ["127.0.0.1:9093:9093"]
+    volumes:
+      - ../../grafana/alertmanager.yaml:/etc/alertmanager/alertmanager.yaml:ro
+      - alertmanager:/alertmanager
+
   grafana:
     <<: *confined
     image: grafana/grafana:12.1.1
@@ -88,4 +102,5 @@ volumes:
   data-2:
   data-3:
   prometheus:
+  alertmanager:
   grafana:
