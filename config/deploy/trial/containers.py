@@ -36,6 +36,10 @@ class Deployment:
     def deliver(self) -> None:
         """Brings the prepared files to the nodes, by the manual's steps."""
 
+    def add_node(self) -> Host | None:
+        """Prepares a fourth node, if this deployment's trial grows."""
+        return None
+
     def while_selling(self) -> None:
         """Checks what is special to this deployment while the nodes run."""
 
@@ -144,17 +148,22 @@ class Kubernetes(Deployment):
         self.ready = self.probe("readinessProbe")
         before_signal_s = self.container["lifecycle"]["preStop"]["sleep"]["seconds"]
         self.grace_s = self.pod["terminationGracePeriodSeconds"] - before_signal_s
-        domain = f"{spec['serviceName']}.{metadata['namespace']}.svc.cluster.local"
+        self.domain = f"{spec['serviceName']}.{metadata['namespace']}.svc.cluster.local"
         first = spec["ordinals"]["start"]
         pods = [f"{metadata['name']}-{ordinal}" for ordinal in range(first, first + spec["replicas"])]
-        self.nodes = [self.host(pod, domain) for pod in pods]
+        self.nodes = [self.host(pod) for pod in pods]
+
+    def add_node(self) -> Host:
+        """Returns the pod that the unchanged template gives when `replicas` is raised."""
+        run(DEPLOY / "prepare", "add", self.directory)
+        return self.host("onsale-4")
 
     def probe(self, name: str) -> Probe:
         ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
         get = self.container[name]["httpGet"]
         return Probe(get["path"], ports[get["port"]], get.get("scheme", "HTTP"))
 
-    def host(self, pod: str, domain: str) -> Host:
+    def host(self, pod: str) -> Host:
         env: dict[str, str] = {}
 
         def expand(text: str) -> str:
@@ -175,17 +184,20 @@ class Kubernetes(Deployment):
                 self.secrets.append((secrets[entry["name"]], directory))
         seal(root)
         command = json.loads(instruction("ENTRYPOINT")) + [expand(each) for each in self.container["args"]]
-        return Host(f"{pod}.{domain}", root, (security["runAsUser"], security["runAsGroup"]), command, env)
+        return Host(f"{pod}.{self.domain}", root, (security["runAsUser"], security["runAsGroup"]), command, env)
 
     def deliver(self) -> None:
         """Writes Secrets as the kubelet does: each file is a link through ..data, which changes at once."""
         self.deliveries += 1
         for secret, directory in self.secrets:
+            source = self.directory / secret["secretName"]
+            if secret.get("optional") and not source.exists():
+                continue
             version = directory / f"..{self.deliveries}"
             version.mkdir()
-            for file in (self.directory / secret["secretName"]).iterdir():
+            for file in source.iterdir():
                 shutil.copyfile(file, version / file.name).chmod(secret["defaultMode"])
-                if self.deliveries == 1:
+                if not (directory / file.name).is_symlink():
                     (directory / file.name).symlink_to(f"..data/{file.name}")
             (directory / "..new").symlink_to(version.name)
             (directory / "..new").replace(directory / "..data")

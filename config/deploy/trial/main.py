@@ -135,10 +135,13 @@ class Trial:
         expect(self.key not in first.log.read_text(), "the key is not in the log")
         print("node 1 is alive and unready until the others' names resolve; then all are ready")
 
-    def open_sale(self) -> None:
+    def ctl(self) -> list[str]:
         certificate = self.deployment.directory / "nodes.pem"
         ctl = ["onsale", "ctl", "--json", f"--url=https://{self.nodes[0].name}:7200", f"--ca-cert={certificate}"]
-        ctl.append(f"--key={self.key}")
+        return [*ctl, f"--key={self.key}"]
+
+    def open_sale(self) -> None:
+        ctl = self.ctl()
         plan = DEPLOY / "../plans/theatre.json"
         self.event = str(json.loads(persist(ctl, "events", "create", "--name=Trial", f"--plan={plan}"))["event_id"])
         persist(ctl, "events", "open", self.event)
@@ -198,6 +201,17 @@ class Trial:
         wait_for("all have a majority", lambda: all(self.ask(node, read)[0] == 200 for node in self.nodes))
         print(f"two nodes vanish and return at new addresses: all work again after {time.monotonic() - began:.0f} s")
 
+    def grow(self) -> None:
+        if not (node := self.deployment.add_node()):
+            return
+        self.deployment.deliver()
+        self.start(node)
+        persist(self.ctl(), "nodes", "promote", "4")
+        self.nodes.append(node)
+        self.await_ready()
+        wait_for("node 4 knows the event", lambda: self.ask(node, f"/v1/events/{self.event}")[0] == 200)
+        print("a fourth node joins, and is promoted")
+
     def count(self) -> None:
         for node in self.nodes:
             self.sell(node)
@@ -211,6 +225,7 @@ class Trial:
         self.watch_and_renew()
         self.restart_in_turn()
         self.lose_majority()
+        self.grow()
         self.count()
         for node in self.nodes:
             self.terminate(node)
