@@ -30,7 +30,7 @@ use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::customers::{
-    Contact, Customer, FindCustomers, GetMirrors, Key, Lookup, NodeCall, Selection, Viewer,
+    Contact, Customer, FindCustomers, FindEvents, GetMirrors, Key, Lookup, NodeCall, Selection, Viewer,
 };
 use onsale_domain::sale::organiser::NumberedQuery;
 use onsale_log::peer::v1::call_actor_request::Call;
@@ -255,6 +255,11 @@ impl Customers {
         contacts_max: u32,
     ) -> Result<(u32, Vec<Customer>), Unavailable> {
         self.query(organiser, &FindCustomers { lookup, contacts_max }).await
+    }
+
+    /// Asks any replica of the organiser, so the caller must compare the checksum. Returns `None` if none answers.
+    pub(crate) async fn find_events(&self, organiser: &str, query: &FindEvents) -> Option<(u64, BTreeSet<SaleId>)> {
+        self.organisers.query(organiser, query, Freshness::Any).await.ok()
     }
 
     /// Returns the customers' contacts, newest first, and whether all events were read.

@@ -37,6 +37,13 @@ impl Events {
         }
     }
 
+    pub(super) fn has_organiser(&self, name: &str) -> bool {
+        match self {
+            Events::OfOrganisers(_, known) => known.contains(name),
+            Events::Listed(events) => events.values().any(|it| it == name),
+        }
+    }
+
     pub(super) fn contains(&self, event_id: SaleId) -> bool {
         self.organiser(event_id).is_some()
     }

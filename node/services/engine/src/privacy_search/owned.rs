@@ -60,7 +60,7 @@ impl Search {
                 return Err(SearchFailure::NotReady);
             }
             let third = self.deadline.saturating_duration_since(Instant::now()) / 3;
-            let candidates = buyers::candidates(&*self.router, mail, third).await;
+            let candidates = buyers::candidates(&*self.router, &self.events, mail, third).await;
             let Some((mut candidates, map)) = candidates.zip(cluster.map(|it| it.map())) else {
                 return self.of_address(mail).await;
             };

@@ -27,6 +27,13 @@ pub(super) struct Probe {
     pub has_taken_any: bool,
     /// The envelopes with an email address, unless there were too many to copy.
     pub addressed: Option<Vec<Arc<Envelope>>>,
+    /// The checksum of the contacts, if the envelopes were copied or the event is archived.
+    pub checksum: Option<u64>,
+}
+
+/// Returns `None` if the event uses another master key.
+pub(super) fn archived_checksum(summary: &ArchiveSummary, master: u64) -> Option<u64> {
+    summary.vault.master.is_none_or(|it| it == master).then_some(summary.vault.mirror.checksum)
 }
 
 /// Looks for tags without loading an archived event. It copies a vault that has ever had at most `copied_max` entries.
@@ -46,6 +53,7 @@ pub(super) async fn probe(
             has_taken_any: vault.total_stored() > 0,
             addressed: (vault.total_stored() <= copied_max)
                 .then(|| envelopes.filter(|it| it.tags.mail != 0).cloned().collect()),
+            checksum: (vault.total_stored() <= copied_max).then(|| sale.customer_mirror().checksum),
         }
     };
     let archived = move |summary: &ArchiveSummary| {
@@ -56,6 +64,7 @@ pub(super) async fn probe(
             may_match: page.is_err() || archived_tags.iter().any(|tag| summary.vault.may_have(*tag)),
             has_taken_any: page.map_or(true, |it| it.has_taken_any),
             addressed: summary.vault.master.is_none().then(Vec::new),
+            checksum: archived_checksum(summary, master),
         })
     };
     event.read_or_cached(live, archived).await
