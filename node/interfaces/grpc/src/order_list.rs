@@ -13,7 +13,9 @@ use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::Origin;
-use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, IfUnavailable, Requester, Search};
+use onsale_engine::privacy_search::{
+    CONCURRENT_EVENTS, Entry, Findings, IfUnavailable, Requester, Search, SearchFailure,
+};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
 use tonic::{Code, Request, Status};
@@ -43,7 +45,9 @@ pub(crate) async fn list(
         let merged = search.add_merged(mail, Requester::Partner, &mut findings);
         let has_merged = matches!(tokio::time::timeout(MERGED_TIMEOUT, merged).await, Ok(Ok(())));
         findings.is_partial |= allows_partial && !has_merged;
-        let awaited = awaited_orders(&search, &findings).await?;
+        // A group that has just failed must leave time to read the other orders.
+        let search = if allows_partial { search.with_half_the_time() } else { search };
+        let awaited = awaited_orders(&search, &mut findings, if_unavailable).await?;
         (findings, awaited)
     } else {
         (call.search().matching(&query).await.map_err(privacy::search_error)?, Vec::new())
@@ -89,16 +93,29 @@ pub(crate) async fn list(
 }
 
 /// Returns the checkouts that wait for a bank transfer or a debit.
-async fn awaited_orders(search: &Search, findings: &Findings) -> Result<Vec<pb::ListedOrder>, Status> {
+async fn awaited_orders(
+    search: &Search,
+    findings: &mut Findings,
+    if_unavailable: IfUnavailable,
+) -> Result<Vec<pb::ListedOrder>, Status> {
     let mut checkouts = Vec::from_iter(findings.entries().filter_map(|entry| match entry.kept.origin {
         Origin::Checkout { order, place: None, .. } => Some((entry, order)),
         _ => None,
     }));
     checkouts.sort_by_key(|(entry, _)| Reverse(entry.kept.at_ms));
     checkouts.truncate(EXAMINED_MAX);
-    let mut awaited = Vec::new();
+    let (mut awaited, mut unread) = (Vec::new(), BTreeSet::new());
     for (entry, order) in checkouts {
-        let part = search.part(entry.event_id, order).await.map_err(privacy::search_error)?;
+        if unread.contains(&entry.event_id) {
+            continue;
+        }
+        let part = match search.part(entry.event_id, order).await {
+            Err(SearchFailure::Unread(_)) if if_unavailable == IfUnavailable::LeaveOut => {
+                unread.insert(entry.event_id);
+                continue;
+            }
+            part => part.map_err(privacy::search_error)?,
+        };
         // The address may have been corrected since the search.
         if let Some(part) = part
             && part.state.is_awaited
@@ -113,6 +130,7 @@ async fn awaited_orders(search: &Search, findings: &Findings) -> Result<Vec<pb::
             });
         }
     }
+    findings.is_partial |= !unread.is_empty();
     Ok(awaited)
 }
 

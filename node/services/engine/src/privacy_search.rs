@@ -166,6 +166,12 @@ impl Search {
         Search { includes_staff: false, ..self }
     }
 
+    /// Leaves half of the remaining time for what follows the search.
+    pub fn with_half_the_time(self) -> Search {
+        let now = Instant::now();
+        Search { deadline: now + self.deadline.saturating_duration_since(now) / 2, ..self }
+    }
+
     fn is_visible(&self, entry: &Entry) -> bool {
         self.includes_staff || !entry.kept.by_staff
     }
