@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_api::privacy::Field;
 use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
@@ -60,14 +59,13 @@ pub(super) struct Words {
 
 impl Words {
     pub(super) fn new(master: Arc<MasterKeys>, event_id: SaleId, text: &str) -> Words {
-        let mut whole = master.name_tags(event_id, text);
-        whole.extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
         let words = text.split(|letter: char| letter.is_whitespace() || "@.,".contains(letter)).map(|word| {
             let folded = master.term_tags(event_id, &Terms::new(word)).into_all();
             set_of(folded.chain(master.word_tags(event_id, word)))
         });
         let words = words.filter(|tags| !tags.is_empty()).take(WORDS_MAX).collect();
-        Words { whole, words, search: PersonSearch::new(master, event_id, text) }
+        let search = PersonSearch::new(master, event_id, text);
+        Words { whole: search.whole_tags(), words, search }
     }
 
     fn may_occur(&self, summary: &ArchiveSummary) -> bool {

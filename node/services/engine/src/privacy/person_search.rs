@@ -54,6 +54,11 @@ impl PersonSearch {
         self.text.contains(char::is_alphabetic) && !self.text.contains(char::is_numeric)
     }
 
+    /// Returns the tags of the whole text, as a name and as a phone number.
+    pub(crate) fn whole_tags(&self) -> Vec<Tag> {
+        self.name_tags.iter().copied().chain([self.name, self.phone]).collect()
+    }
+
     /// Returns whether each word has a reading whose tags all occur.
     pub(crate) fn has_terms(&self, occurs: impl Fn(&Tag) -> bool) -> bool {
         self.term_tags.are_in_each(|tag| u64::from(occurs(tag))) != 0
