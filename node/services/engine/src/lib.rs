@@ -45,6 +45,7 @@ pub mod profile;
 pub mod providers;
 pub mod query;
 pub mod query_handlers;
+mod readable;
 pub mod recommend;
 pub mod resolver;
 pub mod revocations;

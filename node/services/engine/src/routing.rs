@@ -59,7 +59,7 @@ pub trait Router: Send + Sync + 'static {
     fn actor(&self, id: SaleId) -> Option<SaleHandle> {
         self.replica(id)
     }
-    /// Returns whether a local replica has caught up with its group. Until then, its state is stale.
+    /// Returns whether a local replica has caught up with its group and has not moved away. If not, it is stale.
     fn has_caught_up(&self, replica: &SaleHandle) -> bool;
     fn leader_location(&self, sale: SaleId) -> LeaderLocation;
     /// Returns whether the node has recovered and caught up.

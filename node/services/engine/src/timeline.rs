@@ -20,6 +20,7 @@ use onsale_units::lock;
 pub use self::index::EventIndex;
 use self::index::Finished;
 use crate::archive::ArchiveSummary;
+use crate::readable::is_readable;
 
 /// No time zone is this far from UTC.
 const OFFSET_MS_MAX: u64 = 26 * 3_600_000;
@@ -74,7 +75,7 @@ impl Timeline {
         changed.extend(sales.active().into_iter().filter(is_about_to_load).map(|it| it.id()));
         let archive_changes = sales.archive_changes(&mut state.archive_position);
         let (map, map_changes) = cluster.map_with_changes(&mut state.map_position);
-        let caught_up_groups = set_of(map.groups.keys().copied().filter(|it| cluster.has_caught_up(*it)));
+        let caught_up_groups = set_of(map.groups.keys().copied().filter(|it| is_readable(cluster, *it)));
         if let (Some(archive_changes), Some(map_changes)) = (archive_changes, map_changes)
             && caught_up_groups == state.caught_up_groups
         {

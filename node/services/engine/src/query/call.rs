@@ -29,6 +29,8 @@ use crate::routing::Router;
 
 /// How long a replica may be silent before the next is asked too.
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
+/// How many peers are asked before this node's stale replica. Each silent one costs `HEDGE_DELAY`.
+const PEERS_BEFORE_STALE: usize = 2;
 /// Leaves room for the lists of events beside the part.
 const MESSAGE_BYTES_MAX: usize = PART_BYTES_MAX + (1 << 20);
 
@@ -213,6 +215,11 @@ fn candidates(cluster: &Cluster, group: GroupId, freshness: Freshness) -> VecDeq
         if !nodes.contains(&node) {
             nodes.push_back(node);
         }
+    }
+    // A replica that has long been without a leader answers only if its peers do not.
+    if cluster.is_stale(group) {
+        nodes.retain(|node| *node != cluster.node_id());
+        nodes.insert(nodes.len().min(PEERS_BEFORE_STALE), cluster.node_id());
     }
     nodes
 }

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Queries;
 use crate::query_handlers::{Freshness, Query, Share};
+use crate::readable::is_readable;
 use crate::routing::{ClusterRouter, Router};
 
 /// A selection only saves work, so it does not wait long.
@@ -79,7 +80,7 @@ impl Queries<'_> {
             return Vec::new();
         };
         let map = cluster.map();
-        if map.groups.keys().all(|group| cluster.has_caught_up(*group)) {
+        if map.groups.keys().all(|group| is_readable(cluster, *group)) {
             return self.router.timeline().map(|it| it.current(organiser)).unwrap_or_default();
         }
         let selection = Selection {

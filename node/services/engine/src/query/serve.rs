@@ -14,6 +14,7 @@ use tokio::time::timeout;
 
 use super::{Failure, PART_BYTES_MAX, Reply};
 use crate::query_handlers::{AnyQuery, Freshness, Share};
+use crate::readable::is_readable;
 use crate::routing::Router;
 
 /// How long a read that can do without a quorum waits for one.
@@ -35,7 +36,7 @@ pub(super) async fn answer(
         Freshness::PreferLatest => timeout(QUORUM_TIMEOUT, replica.read_barrier()).await.ok().and_then(Result::ok),
         Freshness::Any => None,
     };
-    if log_index.is_none() && !cluster.has_caught_up(group) {
+    if log_index.is_none() && !is_readable(cluster, group) {
         return Err(unavailable());
     }
     let (map, mut present, mut absent) = (cluster.map(), Vec::new(), Vec::new());

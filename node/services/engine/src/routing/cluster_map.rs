@@ -194,7 +194,7 @@ impl Router for ClusterRouter {
     }
 
     fn has_caught_up(&self, replica: &SaleHandle) -> bool {
-        self.cluster.get().is_some_and(|cluster| cluster.has_caught_up(replica.group()))
+        self.cluster.get().is_some_and(|cluster| crate::readable::is_readable(cluster, replica.group()))
     }
 
     fn leader_location(&self, sale: SaleId) -> LeaderLocation {
