@@ -14,7 +14,7 @@ use onsale_api::text::{id_text, key_text, time_text};
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::customers::Viewer;
-use onsale_engine::query::{Gathered, Missing, Share, SortedPage, wire};
+use onsale_engine::query::{Freshness, Gathered, Missing, Share, SortedPage, wire};
 use onsale_index::{Index, Kind, Page, Query, QueryError, Row, RowState};
 use serde::{Deserialize, Serialize};
 
@@ -59,6 +59,14 @@ struct SearchIndex {
 impl onsale_engine::query::Query for SearchIndex {
     const NAME: &'static str = "box_office.search_index";
     type Part = Hits;
+
+    /// Indexes differ in what they know of ended holds, because a rebuild forgets them. So all nodes ask the same one.
+    fn freshness(&self) -> Freshness {
+        match self.kind {
+            Kind::Holds => Freshness::PreferLatest,
+            Kind::Orders => Freshness::Any,
+        }
+    }
 }
 
 impl SearchIndex {
