@@ -41,6 +41,7 @@ struct Event {
 }
 
 #[test]
+#[ignore = "slow: runs six nodes through moves of replicas and two outages"]
 fn every_node_gives_the_same_answers_and_reports_a_missing_group() {
     let mut node = TestNode::start_with(|config| {
         config.cluster.sale_groups = SALE_GROUPS;

@@ -29,11 +29,15 @@ const NOT_COMPARED: [(&str, &[&str]); 4] = [
 /// A node keeps its model for minutes, so this must not be read before the samples have placed their orders.
 const RECOMMENDATIONS: &str = "/v1/events/{event_id}/recommendations";
 
+/// Only a partner has a statement of its own.
+const OWN_STATEMENT: &str = "/v1/statement";
+
 /// Creates what the operations read, while the cluster is one node. Returns the requests, and a description of
 /// each operation whose request fails even there.
 pub fn prepare(node: &mut TestNode, sold_event: u64) -> (Vec<Request>, Vec<String>) {
     let clerk = json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true });
     let (_, clerk_key) = node.add_key(clerk);
+    let (_, partner_key) = node.add_key(json!({ "partner_id": node.partner_id }));
     let node = &*node;
     let document: Value = serde_json::from_str(include_str!("../../../interfaces/http/openapi.json")).unwrap();
     let mut skipped = BTreeSet::from_iter(NOT_COMPARED.iter().flat_map(|(_, paths)| paths.iter().copied()));
@@ -56,16 +60,20 @@ pub fn prepare(node: &mut TestNode, sold_event: u64) -> (Vec<Request>, Vec<Strin
             && (operation.path == RECOMMENDATIONS || is_readable());
         let path = if suits { on_sold_event } else { sample_read(node, operation.path, policy) };
 
+        let request = |path: &str| match operation.path {
+            OWN_STATEMENT => Request::new("a partner", &partner_key, path),
+            _ => Request::as_operator(node, path),
+        };
         let parameters = document["paths"][operation.path]["get"]["parameters"].as_array();
         if parameters.is_some_and(|all| all.iter().any(|it| it["name"] == "format")) {
             let separator = if path.contains('?') { '&' } else { '?' };
-            variants.push(Request::as_operator(node, &format!("{path}{separator}format=csv")));
+            variants.push(request(&format!("{path}{separator}format=csv")));
         }
         // A list is limited to the caller's organiser, also on the nodes that supply its parts.
         if !operation.path.contains('{') {
             variants.push(Request::new("a clerk", &clerk_key, &path));
         }
-        samples.push(Request::as_operator(node, &path));
+        samples.push(request(&path));
     }
     assert!(skipped.is_empty(), "these are not GET operations: {skipped:?}");
     for path in [super::SEARCH, "/v1/reports/orders?page_size=5", "/v1/orders?page_size=5", "/v1/customers?q=Maria"] {
