@@ -23,6 +23,9 @@ pub(crate) struct State {
     used_ms: AtomicU64,
     calls: AtomicUsize,
     counts_writes: AtomicBool,
+    /// Whether the client has yet to send its first byte.
+    is_silent: AtomicBool,
+    is_dismissed: AtomicBool,
     is_kept: AtomicBool,
     is_closed: AtomicBool,
     /// The task that waits for the socket.
@@ -143,6 +146,8 @@ impl State {
             used_ms: AtomicU64::new(0),
             calls: AtomicUsize::new(0),
             counts_writes: AtomicBool::new(true),
+            is_silent: AtomicBool::new(true),
+            is_dismissed: AtomicBool::new(false),
             is_kept: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
             waker: AtomicWaker::new(),
@@ -152,6 +157,24 @@ impl State {
     pub(crate) fn idle_since(&self) -> Option<Instant> {
         let is_idle = self.calls.load(Acquire) == 0 && !self.is_kept.load(Relaxed);
         is_idle.then(|| self.opened + Duration::from_millis(self.used_ms.load(Relaxed)))
+    }
+
+    pub(crate) fn observe_read(&self) {
+        self.is_silent.store(false, Relaxed);
+    }
+
+    pub(crate) fn is_silent(&self) -> bool {
+        self.is_silent.load(Relaxed)
+    }
+
+    /// Ends a silent connection, unless its next read finds bytes that a busy server had not yet looked for.
+    pub(crate) fn dismiss(&self) {
+        self.is_dismissed.store(true, Release);
+        self.waker.wake();
+    }
+
+    pub(crate) fn is_dismissed(&self) -> bool {
+        self.is_dismissed.load(Acquire) && self.is_silent()
     }
 
     pub(crate) fn observe_write(&self) {

@@ -46,6 +46,9 @@ impl<T> Admitted<T> {
     fn poll_ended(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let state = &self.place.state;
         state.wake_on_close(cx.waker());
+        if state.is_dismissed() {
+            state.close();
+        }
         while self.next_check.as_mut().poll(cx).is_ready() {
             let now = Instant::now();
             let has_lasted = |since: Option<Instant>, limit: Duration| since.is_some_and(|it| it + limit <= now);
@@ -81,6 +84,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Admitted<T> {
         if !self.place.state.is_closed()
             && let Poll::Ready(result) = Pin::new(&mut self.socket).poll_read(cx, buf)
         {
+            self.place.state.observe_read();
             return Poll::Ready(result);
         }
         self.poll_ended(cx).map(Ok)

@@ -17,6 +17,9 @@ use crate::port::Port;
 
 /// A connection keeps its place for this long after its last use, so that a new one can send its first request.
 const GRACE: Duration = Duration::from_secs(1);
+/// The same for one that has sent nothing. A full budget admits only its capacity in each such period, so this decides
+/// how long a client waits in the backlog behind silent ones.
+const SILENT_GRACE: Duration = Duration::from_millis(100);
 /// How often a full budget looks for idle connections.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(100);
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
@@ -124,8 +127,13 @@ impl Table {
     fn close_found(&mut self) -> bool {
         while let Some((since, id)) = self.idle.pop() {
             if let Some(state) = self.open.get(&id).filter(|it| it.idle_since() == Some(since) && !it.is_closed()) {
-                state.close();
-                return true;
+                if since.elapsed() >= GRACE {
+                    state.close();
+                    return true;
+                } else if state.is_silent() {
+                    state.dismiss();
+                    return true;
+                }
             }
         }
         false
@@ -133,8 +141,11 @@ impl Table {
 
     fn search(&mut self) {
         let now = Instant::now();
-        let idle = self.open.iter().filter_map(|(id, state)| Some((state.idle_since()?, *id)));
-        self.idle = idle.filter(|(since, _)| *since + GRACE <= now).collect();
+        let idle = self.open.iter().filter_map(|(id, state)| {
+            let grace = if state.is_silent() { SILENT_GRACE } else { GRACE };
+            state.idle_since().filter(|since| *since + grace <= now).map(|since| (since, *id))
+        });
+        self.idle = idle.collect();
         self.idle.sort_unstable_by_key(|it| Reverse(*it));
     }
 }

@@ -74,6 +74,24 @@ async fn newcomer_replaces_the_longest_idle_connection_and_never_a_call() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn backlog_of_silent_connections_delays_a_client_only_briefly() {
+    let budget = Budget::at_most(Port::Http, 64);
+    let (began, mut silent) = (Instant::now(), Vec::new());
+    for _ in 0..700 {
+        silent.push(Echo::open(&budget).await);
+    }
+    let mut probe = Echo::open(&budget).await;
+    assert!(probe.answers().await);
+    assert!(began.elapsed() < 3 * SECOND, "{:?}", began.elapsed());
+
+    // A client that has spoken outlasts the silent ones that come after it.
+    for _ in 0..128 {
+        silent.push(Echo::open(&budget).await);
+    }
+    assert!(probe.answers().await && !silent[700].answers().await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn kept_connection_outlasts_a_flood_and_the_idle_limit() {
     let budget = Budget::at_most(Port::Peers, 2);
     let mut peer = Echo::open(&budget).await;
