@@ -40,6 +40,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::invoices::{Invoices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
 use crate::privacy::MasterKeys;
+use crate::query::is_down;
 use crate::routing::{ClusterRouter, CustomerService, Router, read_failed};
 
 pub const CONCURRENT_CALLS: usize = 16;
@@ -215,19 +216,32 @@ impl Customers {
     }
 
     fn ask_to_feed<'a>(&'a self, organiser: &'a str, wanted: Wanted) -> BoxFuture<'a, Result<(), Unavailable>> {
+        let began = Instant::now();
         let attempt = move || {
+            // A repeated attempt has one call for each group, which shows the ones that are down.
+            let is_by_group = wanted == Wanted::Contacts && began.elapsed() >= RETRY_DELAY;
             let ids = self.router.timeline_of(&self.cluster).all(Some(organiser));
             let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
             for event in ids.iter().filter_map(|id| map.sales.get(&id.0)).filter(|it| it.organiser == organiser) {
-                by_node.entry(self.cluster.leader(event.group)).or_default().push(SaleId(event.sale_id));
+                let batch = (self.cluster.leader(event.group), is_by_group.then_some(event.group));
+                by_node.entry(batch).or_default().push(SaleId(event.sale_id));
             }
             let calls = by_node.into_values().map(|events| {
                 let (first, organiser) = (events[0], organiser.to_owned());
-                self.call(first, &NodeCall::Feed { organiser, events, is_quick: wanted == Wanted::Contacts })
+                let call = NodeCall::Feed { organiser, events, is_quick: wanted == Wanted::Contacts };
+                if is_by_group {
+                    self.call_unless_down(first, &call, began)
+                } else {
+                    self.call(first, &call).map(|result| result.map(Ok)).boxed()
+                }
             });
-            join_all(calls).map(|results| results.into_iter().try_for_each(|it| it.map(drop))).boxed()
+            let all = join_all(calls).map(|results| -> Result<Result<(), Unavailable>, FailureReason> {
+                let answers = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+                Ok(answers.into_iter().try_for_each(|it| it.map(drop)))
+            });
+            all.boxed()
         };
-        retry(SaleId::of_organiser(organiser), attempt).boxed()
+        retry(SaleId::of_organiser(organiser), attempt).map(Result::flatten).boxed()
     }
 
     /// Returns the keys of a text as an email address, and as the subject of each partner.
@@ -302,7 +316,8 @@ impl Customers {
         viewer: Option<Viewer>,
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
-            let bytes = self.call_with_retries(event, NodeCall::Read { selection, viewer }).await?;
+            let (call, began) = (NodeCall::Read { selection, viewer }, Instant::now());
+            let bytes = retry(event, move || self.call_unless_down(event, &call, began)).boxed().await??;
             self.identify(organiser, event, Vec::<Contact>::from_bytes(&bytes).ok_or(Unavailable(event))?)
         })
     }
@@ -352,6 +367,31 @@ impl Customers {
 
     fn call_with_retries(&self, event: SaleId, call: NodeCall) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
         retry(event, move || self.call(event, &call)).boxed()
+    }
+
+    /// Makes one attempt of a read that `began` earlier. The inner error says that further attempts are futile.
+    fn call_unless_down<'a>(
+        &'a self,
+        event: SaleId,
+        call: &NodeCall,
+        began: Instant,
+    ) -> BoxFuture<'a, Result<Result<Bytes, Unavailable>, FailureReason>> {
+        let answer = self.call(event, call);
+        Box::pin(async move {
+            let (result, outages) = (answer.await, &self.router.handlers.outages);
+            let group = self.cluster.map().actor(event.0).map(|it| it.group);
+            match (group, &result) {
+                (Some(group), Ok(_)) => outages.observe_leader(group),
+                (Some(group), Err(FailureReason::NoLeader | FailureReason::Unspecified)) => {
+                    outages.observe_failure(group, began.elapsed());
+                    if is_down(&*self.router, group) {
+                        return Ok(Err(Unavailable(event)));
+                    }
+                }
+                _ => {}
+            }
+            result.map(Ok)
+        })
     }
 
     fn call<'a>(&'a self, event: SaleId, call: &NodeCall) -> BoxFuture<'a, Result<Bytes, FailureReason>> {

@@ -3,7 +3,7 @@
 //! ```text
 //! commands    input ── gateway ── answers, with routing, shedding and feature_flags
 //! reads       query, account, catalogue, timeline, summary, seat_names, privacy_search, wait_times, forecast,
-//!             recommend
+//!             recommend, outages
 //! external    providers, wallets, notifier, forward
 //! background  archive, clock, clock_sync, hold_outcomes, moves, season
 //! telemetry   monitoring, trace
@@ -37,6 +37,7 @@ pub mod notifier;
 pub mod offer;
 pub mod order_message;
 pub mod organisers;
+mod outages;
 pub mod output;
 pub mod performance;
 pub mod privacy;

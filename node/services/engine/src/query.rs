@@ -27,6 +27,7 @@ use onsale_core::ids::SaleId;
 use onsale_map::{GroupId, SaleState};
 use tokio::time::{Instant, sleep};
 
+pub(crate) use self::call::is_down;
 use self::call::{GroupCall, Outcome};
 pub(crate) use self::directory::{Selection, register};
 pub use self::pages::SortedPage;
@@ -39,7 +40,7 @@ use crate::routing::Router;
 const TIME_LIMIT: Duration = Duration::from_secs(25);
 /// How long a group is asked again after all its replicas have refused. The long period outlasts an election.
 const SHORT_RETRY_PERIOD: Duration = Duration::from_secs(1);
-const LONG_RETRY_PERIOD: Duration = Duration::from_secs(5);
+const LONG_RETRY_PERIOD: Duration = crate::outages::DOWN_AFTER;
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 const CONCURRENT_CALLS: usize = 16;
 const PART_BYTES_MAX: usize = 64 << 20;
@@ -220,6 +221,7 @@ impl<'a> Queries<'a> {
             router: self.router,
             query,
             freshness,
+            gaps,
             deadline: self.deadline.unwrap_or_else(|| Instant::now() + TIME_LIMIT),
             retry_period: self.retry_period.unwrap_or(if must_wait { LONG_RETRY_PERIOD } else { SHORT_RETRY_PERIOD }),
         }
