@@ -138,6 +138,7 @@ def mistakes_are_refused(work: Path) -> None:
     expect_refusal("must differ", PREPARE, "machines", directory, "a", "b", "A")
     expect_refusal("1 to 99", PREPARE, "kubernetes", "--nodes=0", directory)
     expect_refusal("1, 3, 5 or 7", PREPARE, "kubernetes", "--replicas=4", directory)
+    expect_refusal("at least 5 nodes", PREPARE, "machines", "--nodes=2", "--replicas=5", directory, "a", "b")
     expect_refusal("at least 3", PREPARE, "compose", "--nodes=2", directory)
     expect_refusal("does not take --nodes", PREPARE, "add", "--nodes=2", directory)
     expect_refusal("has no nodes.key", PREPARE, "add", directory, "d")
