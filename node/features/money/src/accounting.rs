@@ -50,7 +50,8 @@ impl Query for ListRevenue {
     type Part = Vec<(u64, DailyRevenue)>;
 
     fn freshness(&self) -> Freshness {
-        Freshness::PreferLatest
+        // A replica that is cut off may lack payments, and the totals would not show it.
+        Freshness::Latest
     }
 }
 
