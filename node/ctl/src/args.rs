@@ -134,12 +134,12 @@ pub enum Noun {
     /// Check and rotate the master key, and revoke links after a leak.
     #[command(subcommand)]
     MasterKey(super::master_key::Verb),
-    /// Find, cancel and reinstate orders. Searches use the index of the node at --url.
+    /// Find, cancel and reinstate orders.
     Orders {
         #[command(subcommand)]
         verb: Orders,
     },
-    /// Find and release holds. Searches use the index of the node at --url.
+    /// Find and release holds.
     Holds {
         #[command(subcommand)]
         verb: Holds,

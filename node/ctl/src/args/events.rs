@@ -128,7 +128,7 @@ pub enum Events {
         /// Event ID or unique name.
         event: SaleId,
     },
-    /// List other events that this event's buyers booked, from the index of the node at --url.
+    /// List other events that this event's buyers booked.
     Recommendations {
         /// Event ID or unique name.
         event: SaleId,

@@ -53,7 +53,7 @@ pub enum Orders {
 pub struct OrderOrHold {
     /// ID of the order or hold (a UUID).
     pub id: String,
-    /// Event ID or unique name. Needed only if the ID is not in the index of the node at --url.
+    /// Event ID or unique name. Needed only if the ID is not in the search index.
     #[arg(long)]
     pub event: Option<SaleId>,
 }
