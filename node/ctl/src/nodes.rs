@@ -4,7 +4,15 @@ use anyhow::Result;
 use onsale_api::requests::Recover;
 
 use crate::client::Client;
-use crate::{Output, api, standby};
+use crate::{Output, api, standby, tables};
+
+pub fn list(client: &Client) -> Result<Output> {
+    let nodes = client.send(&api::ListNodes {})?;
+    // Only a group with reduced redundancy can have lost its majority.
+    let groups =
+        if nodes.underreplicated_groups.is_empty() { Vec::new() } else { client.send(&api::list_groups())?.groups };
+    Output::new(&nodes, tables::nodes(&nodes, &groups))
+}
 
 pub fn promote(client: &Client, node: u64) -> Result<Output> {
     let list = client.send(&api::ListNodes {})?;
@@ -26,10 +34,15 @@ pub fn drain(client: &Client, node: u64) -> Result<Output> {
     // `silent` means that a node is not responding.
     let others = nodes.nodes.iter().filter(|it| it.node_id != node);
     let candidates = others.filter(|it| it.state == "active" && !it.silent).count();
-    let mut voter_sets = groups.groups.iter().map(|group| &group.voters);
-    let is_needed =
-        voter_sets.any(|voters| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len());
-    Ok(Output::done(&if is_needed {
+    let is_needed = |voters: &[u64]| voters.contains(&node) && voters.len() % 2 == 1 && candidates < voters.len();
+    let needy = Vec::from_iter(groups.groups.iter().filter(|it| is_needed(&it.voters)).map(|it| it.group_id));
+    // The root group, whose ID is 0, has up to five voters, so it can need a node that no sale group needs.
+    Ok(Output::done(&if needy == [0] {
+        format!(
+            "node {node} is draining: its replicas are moving to other nodes. It keeps only its vote in the root \
+             group, which would tolerate fewer failures without it. `nodes promote {node}` ends the drain"
+        )
+    } else if !needy.is_empty() {
         format!(
             "node {node} is draining. It keeps the votes that the cluster needs until another node can take them \
              (`nodes join`, then `nodes promote`). `nodes promote {node}` ends the drain"

@@ -157,7 +157,7 @@ pub fn keys(client: &Client, verb: Keys) -> Result<Output> {
 
 pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
     match verb {
-        Nodes::List => Output::rendered(&client.send(&api::ListNodes {})?, tables::nodes),
+        Nodes::List => nodes::list(client),
         Nodes::Join { node, peer_address, partner_address, http_address } => {
             let body = Join { node_id: node, peer_address, partner_address, http_address };
             client.execute(&api::AddNode { body })?;

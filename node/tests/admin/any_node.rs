@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 
 use answers::{Answer, Request};
 use onsale_api::responses::{GroupList, GroupView};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::admin::HALL;
+use crate::admin::client::ApiCall;
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id_text};
 use crate::support::program::{as_operator, output_of};
 
@@ -68,6 +69,8 @@ fn every_node_gives_the_same_answers_and_reports_a_missing_group() {
     await_groups(&node, 3);
     assert!(ctl(&node, "nodes replicas").contains("3 (set for the whole cluster)"));
     problems.extend(check_whole(&node, &events));
+    let drained = ctl(&node, "nodes drain 2");
+    assert!(drained.contains("only its vote in the root group") && !drained.contains("nodes join"), "{drained}");
     assert!(problems.is_empty(), "{} problems:\n\n{}", problems.len(), problems.join("\n\n"));
 }
 
@@ -173,6 +176,8 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
         })
     }));
 
+    problems.extend(check_stopped_groups(node, &running, groups, victims, events.len() - healthy.len()));
+
     for index in killed {
         node.local.restart(index).unwrap();
     }
@@ -180,6 +185,33 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
         node.local.wait_ready(index, TIMEOUT).unwrap();
     }
     Vec::from_iter(problems.iter().map(|problem| format!("without nodes {victims:?}, {problem}")))
+}
+
+/// Checks that every running node names the groups and events that have stopped, and no dead leader.
+fn check_stopped_groups(
+    node: &TestNode,
+    running: &[usize],
+    groups: &[GroupView],
+    victims: &[u64],
+    stopped_events: usize,
+) -> Vec<String> {
+    let has_stopped =
+        |it: &&GroupView| it.replicas.iter().filter(|id| victims.contains(id)).count() * 2 > it.replicas.len();
+    let stopped = Vec::from_iter(groups.iter().filter(has_stopped).map(|it| it.group_id.to_string()));
+    let warning = format!("have lost their majority and have stopped: {}.", stopped.join(", "));
+    retry_each(running, |&index| {
+        let get =
+            |path: &str| ApiCall::new(&node.local, "GET", path).send_to(&node.local.nodes()[index].http_address).json();
+        let any = |list: &Value, check: &dyn Fn(&Value) -> bool| list.as_array().is_some_and(|it| it.iter().any(check));
+        let (groups, home) = (get("/v1/groups"), get("/v1/attention"));
+        let nodes = output_of(&mut as_operator(&node.local, index, "ctl nodes list")).unwrap_or_else(|error| error);
+        let matters = home["matters"].as_array().into_iter().flatten();
+        let is_right = nodes.contains(&warning)
+            && !any(&groups["groups"], &|it| it["leader"].as_u64().is_some_and(|id| victims.contains(&id)))
+            && any(&home["problems"], &|it| it["kind"] == "sales_stopped" && it["subjects"] == json!(stopped))
+            && matters.filter(|it| it["what"] == "sales_stopped").count() >= stopped_events;
+        Vec::from_iter((!is_right).then(|| format!("groups {stopped:?} are misreported: {nodes}\n{groups}\n{home}")))
+    })
 }
 
 /// Checks that every node finds and exports all orders. The nodes could agree on an answer that leaves some out.

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::PlatformAdmin;
 
 const ISSUES_MAX: usize = 100;
-const BOOKING_URGENCY: usize = 1;
+const BOOKING_URGENCY: usize = 2;
 
 pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::attention);
@@ -34,6 +34,9 @@ struct Issues {
     totals: Counts,
     awaited: u64,
     disowned: u64,
+    /// Whether the event's group has no majority. The node that asks sets it.
+    #[serde(skip)]
+    is_stopped: bool,
 }
 
 impl Query for CountIssues {
@@ -51,6 +54,7 @@ impl PlatformAdmin {
                 totals: counts(sale, now_ms),
                 awaited: u64::from(sale.awaited_places_at_cap()),
                 disowned: sale.disowned_orders().count() as u64,
+                is_stopped: false,
             };
             let issues = match replica.read_or_cached(read, if_archived).await {
                 Ok(issues) => issues,
@@ -73,17 +77,24 @@ impl PlatformAdmin {
     async fn attention(&self, call: &Call, _: ListAttention) -> Answer<Attention> {
         let caller = &call.caller;
         let events = self.node.current_event_ids(caller).await;
+        let (groups, map) = (self.stopped_groups(), self.node.map());
+        let is_stopped = |id: &u64| map.sales.get(id).is_some_and(|event| groups.contains(&event.group));
+        let stopped = Vec::from_iter(events.iter().map(|id| id.0).filter(is_stopped));
         let Gathered { parts, missing } = self.node.page_queries().ask(CountIssues {}, events).await?;
         let mut by_event = BTreeMap::from_iter(parts.into_iter().flatten());
         let without_font = self.node.only_visible(caller, Vec::from_iter(self.events_without_font()));
         for event_id in &without_font {
             by_event.entry(event_id.0).or_default();
         }
-        let (map, mut issues) = (self.node.map(), Vec::new());
-        for (event_id, Issues { totals, awaited, disowned }) in by_event.into_iter().rev() {
+        for event_id in stopped {
+            by_event.entry(event_id).or_default().is_stopped = true;
+        }
+        let mut issues = Vec::new();
+        for (event_id, Issues { totals, awaited, disowned, is_stopped }) in by_event.into_iter().rev() {
             let Some(event) = map.sales.get(&event_id) else { continue };
             // The kinds are in order of urgency.
-            let kinds = KINDS.into_iter().zip(totals).chain([
+            let first = std::iter::once((("sales_stopped", Right::ReadEvents), u64::from(is_stopped)));
+            let kinds = first.chain(KINDS.into_iter().zip(totals)).chain([
                 (("awaited_at_cap", Right::ReadOrders), awaited),
                 (("disowned_orders", Right::ReadOrders), disowned),
                 (("font_missing", Right::ManageEvents), u64::from(without_font.contains(&SaleId(event_id)))),
@@ -104,7 +115,7 @@ impl PlatformAdmin {
         let bookings = self.money.open_bookings(caller).await;
         issues.extend(bookings.into_iter().map(|issue| (BOOKING_URGENCY, issue)));
         let paused = self.messages.paused_mailings(caller).await;
-        issues.extend(paused.into_iter().map(|issue| (KINDS.len(), issue)));
+        issues.extend(paused.into_iter().map(|issue| (KINDS.len() + 1, issue)));
         issues.sort_by_key(|(urgency, _)| *urgency);
         let reads_problems = caller.organiser.is_none() && caller.role.may(Right::ReadNodes);
         Ok(Attention {

@@ -6,6 +6,7 @@ pub mod backup;
 mod clock;
 mod feature_flags;
 mod invitations;
+mod majorities;
 mod master_key;
 pub mod migration;
 mod nodes;

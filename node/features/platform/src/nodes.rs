@@ -96,7 +96,7 @@ impl PlatformAdmin {
             absent: map.is_absent(node.id),
             silent: cluster.is_silent(node.id),
             groups: map.replicated_groups(node.id).count() as u32,
-            leads: leaders.iter().filter(|it| **it == Some(node.id)).count() as u32,
+            leads: leaders.iter().filter(|it| **it == Some(node.id) && !cluster.is_silent(node.id)).count() as u32,
             answering: node.id == cluster.node_id(),
             has_lost_data_dir: replaceable.contains(&node.id),
             knows_log_level: levels.known.get(&node.id).copied().flatten(),
@@ -104,7 +104,7 @@ impl PlatformAdmin {
         let exposed = cluster.groups_by_critical_zone().into_iter();
         NodeList {
             fatal_zones: exposed.map(|((site, zone), groups)| FatalZone { site, zone, groups }).collect(),
-            underreplicated_groups: cluster.underreplicated_groups(),
+            underreplicated_groups: self.underreplicated_groups(),
             nodes: nodes.collect(),
             log_level: levels.reached,
         }
@@ -210,6 +210,12 @@ impl PlatformAdmin {
         let mut groups = self.local_groups();
         if !query.local && !call.is_forwarded {
             groups = merge(groups, self.ask_other_nodes(call, "/v1/groups?local=true", PEER_TIMEOUT).await);
+            // Replicas that cannot elect a leader still name the last one.
+            let is_down =
+                |node: &NodeId| groups.silent_nodes.contains(node) && self.node.parts.cluster.is_silent(*node);
+            for group in &mut groups.groups {
+                group.leader = group.leader.filter(|node| !is_down(node));
+            }
         }
         Ok(Reply::json(&groups, MessageIds::Omitted)?)
     }

@@ -61,6 +61,7 @@ kinds! {
     DISK_FULL "disk_full" true,
     MASTER_KEY "master_key" true,
     NODE_DOWN "node_down" true,
+    SALES_STOPPED "sales_stopped" true,
     CLOCK_PROVISIONAL "clock_provisional" true,
     CLOCK_WRONG "clock_wrong" true,
     CERTIFICATE_FAILING "certificate_failing" true,

@@ -22,7 +22,7 @@ pub struct PlatformProblems {
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct PlatformProblem {
     /// fenced, lease_expired, disk_full, master_key, node_down, clock_provisional, clock_wrong, certificate_failing,
-    /// shop_cannot_sell, test_account, payments_failing,
+    /// sales_stopped, shop_cannot_sell, test_account, payments_failing,
     /// payments_unconfirmed, payment_webhooks, refunds_failing, money_unmatched, provider_differences, provider_unread,
     /// email_failing, sign_in_off, webhook_disabled,
     /// backup_behind, transactions_stuck, recovery_waiting, recovery_decisions, discrepancies,

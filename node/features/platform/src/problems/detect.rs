@@ -95,13 +95,17 @@ impl PlatformAdmin {
         let mut findings = Vec::from_iter(own.into_iter().map(node_finding));
         let apple_left_s =
             self.node.parts.settings.apple_expires_s.map(|at_s| at_s - (self.node.now_ms() / 1000) as i64);
+        let (stopped, mut shop_reasons) = (self.stopped_groups(), shop_reasons(metrics));
+        // One stopped group fails the shop's probe, although the shop still sells the events of the others.
+        shop_reasons.retain(|reason| stopped.is_empty() || reason != "no_leader");
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),
+            (Kind::SALES_STOPPED, stopped.iter().map(ToString::to_string).collect()),
             (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
             (Kind::EVENT_CLOCK_AHEAD, self.events_ahead()),
             (Kind::CERTIFICATE_FAILING, self.failing_certificates()),
             (Kind::CERTIFICATE_EXPIRING, expiring_certificates(metrics, apple_left_s)),
-            (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
+            (Kind::SHOP_CANNOT_SELL, shop_reasons),
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
             (Kind::EMAIL_FAILING, self.node.dispatcher().failing_mail_servers()),
             (Kind::SIGN_IN_OFF, self.organisers_without_sign_in()),

@@ -101,9 +101,12 @@ email-problem_master_key-cause = The key on { $nodes } is missing or cannot decr
 email-problem_master_key-remedy = Run `onsale ctl master-key show` to see which key is needed, and put your copy of it in the file that `privacy.master_key` names. Do not create a new key.
 
 email-problem_node_down-title = A node is unreachable
-email-problem_node_down-cause = Requests from { $nodes } to { $subjects } are failing. Sales stop unless a majority of the nodes can reach each other.
+email-problem_node_down-cause = Requests from { $nodes } to { $subjects } are failing. An event stops selling if half or more of the nodes that store it are unreachable.
 email-problem_node_down-remedy = Check that Onsale is running there with its own data directory, and that no firewall blocks its peer port. If the server is lost, replace the node.
 
+email-problem_sales_stopped-title = Sales have stopped
+email-problem_sales_stopped-cause = Too few nodes of these groups can be reached from { $nodes }: { $subjects }. Their events cannot be sold. Events in other groups are not affected.
+email-problem_sales_stopped-remedy = Bring the unreachable nodes back, and sales resume by themselves. The console's Home page lists the stopped events.
 email-problem_clock_provisional-title = The time needs to be confirmed
 email-problem_clock_provisional-cause = The clock on { $nodes } has jumped by { $subjects }, or the server was off for that long. What is over by the new time is not sold, but on-sale times and prices still follow the old time.
 email-problem_clock_provisional-remedy = If the server's time is wrong, correct it and turn on time synchronisation (NTP). If it is right, confirm it in the console or with `onsale ctl clock confirm`.

@@ -99,9 +99,12 @@ email-problem_master_key-cause = { $nodes } 的主密钥缺失，或无法解密
 email-problem_master_key-remedy = 请运行 `onsale ctl master-key show` 查看所需的密钥，并将其副本写入 `privacy.master_key` 指定的文件。请勿生成新密钥。
 
 email-problem_node_down-title = 有节点无法连接
-email-problem_node_down-cause = { $nodes } 发往{ $subjects } 的请求失败。只有过半数节点互相连通，销售才能继续。
+email-problem_node_down-cause = { $nodes } 发往{ $subjects } 的请求失败。如果存储某场活动的节点有半数或以上无法连接，该活动将停止销售。
 email-problem_node_down-remedy = 请确认该节点上的 Onsale 正使用原数据目录运行，且防火墙未拦截节点间通信端口。如服务器已无法恢复，请替换该节点。
 
+email-problem_sales_stopped-title = 销售已停止
+email-problem_sales_stopped-cause = { $nodes } 无法连接以下组的过半数节点：{ $subjects }。这些组的活动无法销售，其他组的活动不受影响。
+email-problem_sales_stopped-remedy = 请恢复无法连接的节点，销售随后会自动恢复。控制台首页列出了已停止销售的活动。
 email-problem_clock_provisional-title = 时间有待确认
 email-problem_clock_provisional-cause = { $nodes } 的时钟跳变了 { $subjects }，或服务器曾停机这么久。按新时间已结束的场次停止销售，但开售时间和票价仍以原来的时间为准。
 email-problem_clock_provisional-remedy = 如服务器时间有误，请校正并开启时间同步（NTP）。如时间正确，请在控制台确认，或运行 `onsale ctl clock confirm`。

@@ -86,7 +86,7 @@ pub struct Attention {
 /// An issue of one event that needs attention.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Matter {
-    /// frozen, unmatched_money, refunds_owed, unpaid_debts, post_set_aside, overdue_leases, unusual_orders,
+    /// frozen, sales_stopped, unmatched_money, refunds_owed, unpaid_debts, post_set_aside, overdue_leases, unusual_orders,
     /// room_shut, paused, bank_bookings, awaited_at_cap, disowned_orders, font_missing, messages_paused or
     /// campaigns_paused.
     pub what: &'static str,

@@ -56,7 +56,7 @@ pub struct NodeView {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeList {
-    /// The groups on the responding node that tolerate fewer failures than the number of replicas implies.
+    /// The groups that tolerate fewer failures than the number of replicas implies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub underreplicated_groups: Vec<u32>,
     pub nodes: Vec<NodeView>,

@@ -287,6 +287,7 @@ console-matter-overdue_leases = Offline box offices with an overdue final report
 console-matter-paused = Sales are paused
 console-matter-post_set_aside = Undeliverable notifications: { $count }
 console-matter-refunds_owed = Refunds not yet confirmed: { $count }
+console-matter-sales_stopped = Sales have stopped: too few servers are reachable
 console-matter-room_shut = Admission is paused with { $count } waiting
 console-matter-unmatched_money = Unmatched payments: { $count }
 console-matter-unpaid_debts = Payments owed to buyers: { $count }

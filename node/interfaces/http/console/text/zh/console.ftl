@@ -271,6 +271,7 @@ console-matter-overdue_leases = 未提交最终报告的离线售票处：{ $cou
 console-matter-paused = 销售已暂停
 console-matter-post_set_aside = 未能送达的通知：{ $count }
 console-matter-refunds_owed = 尚未确认的退款：{ $count }
+console-matter-sales_stopped = 销售已停止：可连接的服务器太少
 console-matter-room_shut = 已停止放行，{ $count } 人在等候
 console-matter-unmatched_money = 无法对应订单的付款：{ $count }
 console-matter-unpaid_debts = 尚未付给购票人的款项：{ $count }
