@@ -36,7 +36,10 @@ pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
     };
     // Drop the details that the message already ends with.
     problem.in_the_way.retain(|_, value| !detail.ends_with(value.as_str()));
-    problem.detail = format!("{}. Find the ID with `onsale ctl {noun} list`", problem.detail).into();
+    let command = format!("`onsale ctl {noun} list`");
+    if !detail.contains(&command) {
+        problem.detail = format!("{}. Find the ID with {command}", problem.detail).into();
+    }
     problem
 }
 

@@ -110,13 +110,11 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> Result<Output> {
 }
 
 fn moved_text(moved: &Moved) -> String {
-    let Moved { event_id, from_group, to_group, pause_ms, copied_bytes, paused_bytes } = moved;
+    let Moved { event_id, from_group, to_group, pause_ms, copied_bytes, .. } = moved;
     let done = format!("event {event_id} has moved from group {from_group} to group {to_group}");
     match pause_ms {
         _ if from_group == to_group => format!("event {event_id} is already in group {to_group}"),
-        Some(pause_ms) => {
-            format!("{done}. Sales paused for {pause_ms} ms to copy {paused_bytes} of {copied_bytes} bytes")
-        }
+        Some(pause_ms) => format!("{done}. Copied {copied_bytes} bytes, and paused sales for {pause_ms} ms"),
         None => format!("{done}. Sales resume as soon as that group has a leader"),
     }
 }
@@ -270,4 +268,16 @@ fn set_rules(client: &Client, event: SaleId, changes: RuleChanges) -> Result<Out
     let applied = client.send(&api::SetRules { event_id: event, body: change })?;
     warn_of_closed_channels(&rules);
     Output::applied(&applied, "rules changed")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn move_reports_the_copied_bytes_and_the_pause() {
+        let moved =
+            Moved { event_id: 1, from_group: 1, to_group: 2, pause_ms: Some(9), copied_bytes: 500, paused_bytes: 0 };
+        assert!(moved_text(&moved).ends_with("Copied 500 bytes, and paused sales for 9 ms"));
+    }
 }

@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_admin::commands::RETRY_TIMEOUT;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller};
+use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::operations::customers::privacy::{
     ChangePrivacyTerms, EraseSubject, ExportSubject, FindSubject, GetErasure, GetPrivacy,
 };
@@ -48,10 +48,24 @@ fn problem(failure: SearchFailure) -> Problem {
     match failure {
         SearchFailure::Rejected(reason) => Problem::rejected(reason),
         SearchFailure::Unread(event_id) => {
-            let reason = format!("cannot search event {event_id}: its leader is not responding, or its sale is frozen");
+            let reason = format!(
+                "cannot search event {event_id}: its leader is not responding, or its sale is frozen. Try again when \
+                 the event is available"
+            );
             Problem::new(Reason::NoLeader, reason).with("event_id", event_id)
         }
         SearchFailure::NotReady => Problem::new(Reason::NotReady, "this node is still catching up. Try again shortly"),
+    }
+}
+
+/// Adds to the error of a search that precedes an erasure that it has erased nothing.
+fn nothing_erased(refusal: Refusal) -> Refusal {
+    match refusal {
+        Refusal::Problem(mut problem) if problem.is(Reason::NoLeader) => {
+            problem.detail = format!("nothing was erased: {}", problem.detail).into();
+            Refusal::Problem(problem)
+        }
+        other => other,
     }
 }
 
@@ -109,7 +123,8 @@ impl CustomerAdmin {
 
     /// Erases a person's data, and reports the invoices that are kept.
     async fn erase_subject(&self, call: &Call, EraseSubject { body: query }: EraseSubject) -> Answer<Erased> {
-        let (mut findings, router) = (self.find_person(&call.caller, &query).await?, &**self.node.router());
+        let (mut findings, router) =
+            (self.find_person(&call.caller, &query).await.map_err(nothing_erased)?, &**self.node.router());
         // An event that is being moved has a copy that no erasure reaches, and `scrub_indexes` fails for it. Wait for
         // the move to finish, and search again.
         let is_moving = |findings: &Findings| privacy_search::scrub_indexes(router, findings, &[]).is_err();
@@ -118,7 +133,7 @@ impl CustomerAdmin {
             while is_moving(&findings) && Instant::now() < until {
                 sleep(POLL_INTERVAL).await;
             }
-            findings = self.find_person(&call.caller, &query).await?;
+            findings = self.find_person(&call.caller, &query).await.map_err(nothing_erased)?;
         }
         self.erase_findings(&findings).await
     }
@@ -151,7 +166,8 @@ impl CustomerAdmin {
 
     pub(crate) async fn erase_findings(&self, findings: &Findings) -> Answer<Erased> {
         let router = &**self.node.router();
-        let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
+        let invoices_kept_until =
+            findings.keep_invoices(router).await.map_err(|it| nothing_erased(problem(it).into()))?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
         let unknown =
             || Problem::unknown_outcome().with_explanation("the erasure may be incomplete. Repeat the request");
@@ -277,5 +293,19 @@ fn marketing_entry(texts: Vec<(String, String)>) -> PersonalEntry {
         order_id: None,
         place: None,
         texts: texts.into_iter().collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refused_erasure_says_that_nothing_was_erased_and_when_to_retry() {
+        let Refusal::Problem(refused) = nothing_erased(problem(SearchFailure::Unread(SaleId(7))).into()) else {
+            panic!("the refusal is no longer a problem");
+        };
+        assert!(refused.detail.starts_with("nothing was erased: cannot search event 7"));
+        assert!(refused.detail.contains("Try again"));
     }
 }

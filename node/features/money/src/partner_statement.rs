@@ -44,6 +44,14 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_partner_statement);
 }
 
+/// Rewords the error of a missing leader, whose usual text is about a change to one event.
+fn as_failed_read(problem: Problem) -> Problem {
+    if !problem.is(Reason::NoLeader) {
+        return problem;
+    }
+    problem.with_explanation("cannot make the statement, because some events are unavailable. Try again shortly")
+}
+
 impl MoneyAdmin {
     async fn get_own_statement(&self, call: &Call, GetOwnStatement { query }: GetOwnStatement) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
@@ -78,7 +86,7 @@ impl MoneyAdmin {
         let period = LocalPeriod { from, until };
         let lines = account.statement(&**self.node.router(), &period, test_mode, Instant::now() + TIMEOUT);
         let mut lines = lines.await.map_err(|error| match error {
-            AccountError::Failed(reason) => Problem::failed(reason, 0),
+            AccountError::Failed(reason) => as_failed_read(Problem::failed(reason, 0)),
             other => Problem::bad_request(other.to_string()),
         })?;
         lines.sort_by_key(|line| line.starts_at_ms);
@@ -115,5 +123,17 @@ impl MoneyAdmin {
             Cell::text(zone.name()),
         ]);
         row
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_leader_is_explained_as_a_failed_read() {
+        let problem = as_failed_read(Problem::new(Reason::NoLeader, "no changes were made"));
+        assert!(problem.is(Reason::NoLeader) && problem.detail.contains("some events are unavailable"));
+        assert!(as_failed_read(Problem::new(Reason::SaleFrozen, "frozen")).detail.contains("frozen"));
     }
 }

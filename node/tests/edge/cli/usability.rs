@@ -224,6 +224,8 @@ fn errors_name_the_state_and_the_next_command() {
         assert!(error.contains(expected), "{line}: {error}");
     };
     fails_with("keys revoke zz", "onsale: no such key. Find the ID");
+    let error = node.ctl(&args("nodes drain 9")).unwrap_err();
+    assert_eq!(error.matches("onsale ctl nodes list").count(), 1, "{error}");
     fails_with("returns show a 1", "onsale ctl orders list");
     fails_with("events pause a", "onsale ctl events open");
     ctl(&node, "events open a");
