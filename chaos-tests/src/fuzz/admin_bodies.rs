@@ -96,6 +96,7 @@ pub const BODIES: &[&str] = &[
     "VoidTickets",
     "LockRollout",
     "BindAccounts",
+    "CodeQuery",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -284,6 +285,7 @@ pub fn run(data: &[u8]) {
         78 => check(read::<requests::VoidTickets>(&body), |_| Ok(())),
         79 => check(read::<requests::LockRollout>(&body), |_| Ok(())),
         81 => check(read::<requests::BindAccounts>(&body), |_| Ok(())),
+        82 => check(read::<requests::CodeQuery>(&body), |query| query.rows().map(drop)),
         _ => check_text(&body),
     }
 }
