@@ -16,13 +16,14 @@ mod correct_contact;
 mod disown_order;
 mod erase_consents;
 mod erase_customers;
+mod key_table;
 pub mod mailings;
 mod merge_customers;
-mod packed;
 pub mod privacy;
 mod queries;
 mod recipients;
 mod separate_customer;
+mod slots;
 mod suppress_addresses;
 pub mod tags;
 mod terms;
@@ -34,26 +35,24 @@ mod withdraw_consents;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use contact_table::ContactTable;
+use contact_table::{ContactTable, Place};
 pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
 pub use correct_contact::Correction;
+use key_table::KeyTable;
 use onsale_core::collections::ChunkedSet;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::stored::Stored;
 use onsale_core::violation::InvariantReporter;
-use packed::Packed;
 pub use queries::{Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup};
 pub use recipients::{FindContacts, KeyRange};
+use slots::Slot;
 pub use terms::{BuyerTerms, DatedTier, TicketTerms};
 pub use ticket_actions::TicketActions;
 
 pub type Key = u128;
 pub type CustomerId = u64;
-
-/// A customer, and whether the key came from a merged duplicate.
-type PackedOwner = (Packed<CustomerId>, bool);
 
 /// A block covers 64 consecutive envelope numbers.
 pub const BLOCK_BITS: u32 = 6;
@@ -63,18 +62,15 @@ const BLOCKS_MAX: usize = 32;
 /// The customers have changed since the command was prepared.
 pub const CHANGED: Rejection = Rejection::ReferenceInUse;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Customers {
     last_id: CustomerId,
     mirrors: BTreeMap<SaleId, Mirror>,
     checksums: ChunkedSet<((SaleId, u32), u64)>,
     contacts: ContactTable,
-    keys: ChunkedSet<(Packed<Key>, PackedOwner)>,
+    keys: KeyTable,
     consents: ChunkedSet<(Key, consents::Consent)>,
     tags: tags::Tags,
-    /// This and the following field are derived.
-    keys_by_id: ChunkedSet<(PackedOwner, Packed<Key>)>,
-    count: u32,
 }
 
 /// Identifies the state of a vault that the organiser has.
@@ -140,17 +136,15 @@ impl Customers {
 
         // Additions come first, so that a contact that has only moved keeps its customer.
         for &(number, key) in blocks.iter().rev().flat_map(|block| &block.contacts) {
-            self.contacts.insert((event, number), key);
-            if self.owner(key).is_none() {
-                self.add_customer(key, now_ms);
-            }
+            let slot = self.keys.slot(key).unwrap_or_else(|| self.add_customer(key, now_ms));
+            self.contacts.insert((event, number), slot, &self.keys);
         }
         let successors = BTreeMap::from_iter(blocks.iter().flat_map(|it| &it.replaced).copied());
         let mut envelopes = Vec::new();
         for block in blocks {
             let listed = self.contacts_in(event, numbers_in(block.index));
             for (number, key) in Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err())) {
-                self.contacts.remove((event, number), key);
+                self.remove_contact((event, number), key);
                 let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
                 envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
             }
@@ -176,7 +170,7 @@ impl Customers {
         if self.contacts_of(key).next().is_some() || self.is_subscribed(key) {
             return Vec::new();
         }
-        let Some(id) = self.unlink(key) else {
+        let Some(id) = self.keys.unlink(key) else {
             return Vec::new();
         };
         let remaining = self.keys_of(id).next().map(|(key, _)| key);
@@ -187,31 +181,22 @@ impl Customers {
             && heir > id
         {
             for (key, is_merged) in Vec::from_iter(self.keys_of(heir)) {
-                self.link(key, id, is_merged);
+                self.keys.link(key, (id, is_merged));
             }
         }
         self.trim_consents(key, 0)
     }
 
-    fn add_customer(&mut self, key: Key, now_ms: u64) {
+    fn add_customer(&mut self, key: Key, now_ms: u64) -> Slot {
         // IDs follow the time, so that those lost in a restore are not given to other people.
         self.last_id = self.last_id.saturating_add(1).max(now_ms << 12);
-        self.link(key, self.last_id, false);
+        self.keys.link(key, (self.last_id, false))
     }
 
-    fn link(&mut self, key: Key, id: CustomerId, is_merged: bool) {
-        self.unlink(key);
-        self.count = self.count.saturating_add(u32::from(!self.has(id)));
-        self.keys.insert((Packed(key), (Packed(id), is_merged)));
-        self.keys_by_id.insert(((Packed(id), is_merged), Packed(key)));
-    }
-
-    fn unlink(&mut self, key: Key) -> Option<CustomerId> {
-        let (id, is_merged) = self.owner(key)?;
-        self.keys.remove(&(Packed(key), (Packed(id), is_merged)));
-        self.keys_by_id.remove(&((Packed(id), is_merged), Packed(key)));
-        self.count = self.count.saturating_sub(u32::from(!self.has(id)));
-        Some(id)
+    fn remove_contact(&mut self, place: Place, key: Key) {
+        if let Some(slot) = self.keys.slot(key) {
+            self.contacts.remove(place, slot, &self.keys);
+        }
     }
 
     fn mirror(&self, event: SaleId) -> Mirror {
@@ -219,79 +204,83 @@ impl Customers {
     }
 
     fn has(&self, id: CustomerId) -> bool {
-        self.keys_of(id).next().is_some()
+        self.keys.has(id)
     }
 
+    /// Returns a key's customer, and whether the key came from a merged duplicate.
     fn owner(&self, key: Key) -> Option<(CustomerId, bool)> {
-        let all = (Packed(key), (Packed(0), false))..=(Packed(key), (Packed(CustomerId::MAX), true));
-        self.keys.range(all).next().map(|(_, (Packed(id), is_merged))| (id, is_merged))
+        self.keys.owner(key)
     }
 
     /// Returns the customer's own key first, and then those of merged duplicates.
     fn keys_of(&self, id: CustomerId) -> impl Iterator<Item = (Key, bool)> {
-        self.keys_of_ids(id..=id).map(|(_, key, is_merged)| (key, is_merged))
-    }
-
-    fn keys_of_ids(&self, ids: RangeInclusive<CustomerId>) -> impl DoubleEndedIterator<Item = (CustomerId, Key, bool)> {
-        let all = ((Packed(*ids.start()), false), Packed(0))..=((Packed(*ids.end()), true), Packed(Key::MAX));
-        self.keys_by_id.range(all).map(|((Packed(id), is_merged), Packed(key))| (id, key, is_merged))
+        self.keys.of_customers(id..=id).map(|((_, is_merged), key)| (key, is_merged))
     }
 
     /// Returns the contacts of the newest event first.
-    fn contacts_of(&self, key: Key) -> impl Iterator<Item = (SaleId, u32)> {
-        self.contacts.with_keys(key..=key).rev().map(|(_, contact)| contact)
+    fn contacts_of(&self, key: Key) -> impl Iterator<Item = Place> {
+        self.keys.slot(key).into_iter().flat_map(move |slot| self.contacts.with_key(slot).rev())
     }
 
     fn contacts_in(&self, event: SaleId, numbers: RangeInclusive<u32>) -> impl Iterator<Item = (u32, Key)> {
-        self.contacts.in_event(event, numbers)
+        self.contacts.in_event(event, numbers).map(move |(number, slot)| (number, self.keys.key(slot)))
     }
 
-    fn with_indexes(mut self) -> Customers {
-        self.keys_by_id = self.keys.iter().map(|(key, owner)| (owner, key)).collect();
-        let mut last = None;
-        let firsts = self.keys_by_id.iter().filter(|((id, _), _)| last.replace(*id) != Some(*id));
-        self.count = firsts.count() as u32;
-        self
+    /// Returns the contacts in the order of their keys, events and numbers.
+    fn contacts_from(&self, first: Key) -> impl Iterator<Item = (Key, Place)> {
+        let keys = self.keys.in_range(first..=Key::MAX);
+        keys.flat_map(move |(key, slot)| self.contacts.with_key(slot).map(move |place| (key, place)))
+    }
+
+    fn all_contacts(&self) -> impl Iterator<Item = (Place, Key)> {
+        self.contacts.rows().map(move |(place, slot)| (place, self.keys.key(slot)))
     }
 
     pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
-        let mut used = Vec::from_iter(self.contacts.with_keys(0..=Key::MAX).map(|(key, _)| key));
+        let mut used = Vec::from_iter(self.all_contacts().map(|(_, key)| key));
         used.extend(self.active_from(0).map(|(key, _)| key));
         used.sort_unstable();
         used.dedup();
         claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
         claim(
             "a key has one customer exactly while it has a contact or an active consent",
-            self.keys.iter().map(|(Packed(key), _)| key).eq(used),
+            self.keys.in_range(0..=Key::MAX).map(|(key, _)| key).eq(used),
             String::new(),
         );
-        let has_sound_indexes = self.contacts.has_sound_index() && self.clone().with_indexes() == *self;
+        let has_sound_indexes = self.contacts.has_sound_index() && self.keys.has_sound_index();
         claim("the indexes of customers match their tables", has_sound_indexes, String::new());
     }
 }
+
+/// Compares the contacts by their keys, because equal customers may have different slots.
+impl PartialEq for Customers {
+    fn eq(&self, other: &Self) -> bool {
+        let Customers { last_id, mirrors, checksums, contacts: _, keys, consents, tags } = self;
+        (last_id, mirrors, checksums) == (&other.last_id, &other.mirrors, &other.checksums)
+            && (keys, consents, tags) == (&other.keys, &other.consents, &other.tags)
+            && self.all_contacts().eq(other.all_contacts())
+    }
+}
+
+impl Eq for Customers {}
 
 impl Stored for Customers {
     fn put(&self, out: &mut Vec<u8>) {
         self.last_id.put(out);
         self.mirrors.put(out);
         self.checksums.put(out);
-        self.contacts.put(out);
+        (self.contacts.rows().count() as u32).put(out);
+        self.all_contacts().for_each(|contact| contact.put(out));
         self.keys.put(out);
         self.consents.put(out);
         self.tags.put(out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
-        let stored = Customers {
-            last_id: Stored::take(bytes)?,
-            mirrors: Stored::take(bytes)?,
-            checksums: Stored::take(bytes)?,
-            contacts: Stored::take(bytes)?,
-            keys: Stored::take(bytes)?,
-            consents: Stored::take(bytes)?,
-            tags: Stored::take(bytes)?,
-            ..Customers::default()
-        };
-        Some(stored.with_indexes())
+        let (last_id, mirrors, checksums) = (Stored::take(bytes)?, Stored::take(bytes)?, Stored::take(bytes)?);
+        let (rows, keys) = (Vec::<(Place, Key)>::take(bytes)?, KeyTable::take(bytes)?);
+        let contacts = ContactTable::from_rows(&rows, &keys)?;
+        let (consents, tags) = (Stored::take(bytes)?, Stored::take(bytes)?);
+        Some(Customers { last_id, mirrors, checksums, contacts, keys, consents, tags })
     }
 }

@@ -13,10 +13,10 @@ impl Customers {
         check_len(self.keys_of(customer).chain(self.keys_of(duplicate)).count(), KEYS_MAX)?;
         // An only key is the one that staff chose to keep, even if it once came from a duplicate.
         if let &[(key, _)] = Vec::from_iter(self.keys_of(customer)).as_slice() {
-            self.link(key, customer, false);
+            self.keys.link(key, (customer, false));
         }
         for (key, _) in Vec::from_iter(self.keys_of(duplicate)) {
-            self.link(key, customer, true);
+            self.keys.link(key, (customer, true));
         }
         success()
     }

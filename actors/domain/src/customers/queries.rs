@@ -62,7 +62,7 @@ impl Query for FindCustomers {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let customers = &organiser.customers;
-        let mut total = customers.count;
+        let mut total = customers.keys.customer_count();
         let ids: BTreeSet<CustomerId> = match &self.lookup {
             Lookup::Filtered { from, count, segment, only_subscribed } => {
                 let mut members = customers.members(segment.as_ref());
@@ -73,7 +73,7 @@ impl Query for FindCustomers {
             Lookup::Id { id } => customers.has(*id).then_some(*id).into_iter().collect(),
             Lookup::Keys { keys } => keys.iter().filter_map(|key| customers.id_of_key(*key)).collect(),
             Lookup::Newest { from, count } => {
-                let (ids, mut last) = (customers.keys_of_ids(0..=*from).rev().map(|(id, ..)| id), None);
+                let (ids, mut last) = (customers.keys.of_customers(0..=*from).rev().map(|((id, _), _)| id), None);
                 ids.filter(|id| last.replace(*id) != Some(*id)).take(*count as usize).collect()
             }
         };

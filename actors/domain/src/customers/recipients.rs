@@ -42,7 +42,7 @@ impl Query for FindContacts {
             }
             KeyRange::Page { from } => {
                 let mut last = None;
-                for (examined, (key, contact)) in all.contacts.with_keys(*from..=Key::MAX).enumerate() {
+                for (examined, (key, contact)) in all.contacts_from(*from).enumerate() {
                     if last.replace(key) != Some(key) && (examined >= EXAMINED_MAX || found.len() >= FOUND_MAX) {
                         next = Some(key);
                         break;

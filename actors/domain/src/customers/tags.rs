@@ -250,7 +250,7 @@ impl Query for CountCustomers {
     fn run(&self, organiser: &Organiser) -> (u32, u32) {
         let all = &organiser.customers;
         if self.segment.is_none() {
-            return (all.count, all.subscribers_from(0).count() as u32);
+            return (all.keys.customer_count(), all.subscribers_from(0).count() as u32);
         }
         let members = all.members(self.segment.as_ref());
         let subscribers: usize = members.iter().map(|id| all.subscriptions(*id)).sum();
