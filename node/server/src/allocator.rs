@@ -5,7 +5,10 @@
 
 use std::alloc::{GlobalAlloc, Layout};
 
-use libmimalloc_sys::{mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned};
+use libmimalloc_sys::{
+    mi_free, mi_malloc, mi_malloc_aligned, mi_option_allow_thp, mi_option_disable, mi_realloc_aligned, mi_zalloc,
+    mi_zalloc_aligned,
+};
 
 /// Every block has at least this alignment.
 const WORD_BYTES: usize = size_of::<usize>();
@@ -44,6 +47,17 @@ unsafe impl GlobalAlloc for Mimalloc {
     #[inline]
     unsafe fn dealloc(&self, block: *mut u8, _: Layout) {
         unsafe { mi_free(block.cast()) }
+    }
+}
+
+/// Disables transparent huge pages. The small allocations of a thousand sales would use little of each 2 MiB page.
+pub(crate) fn disable_huge_pages() {
+    // SAFETY: The calls take only integers, and mimalloc's options are atomic. If the first call fails, the node merely
+    // uses more memory.
+    unsafe {
+        libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0);
+        // To keep huge pages whole, mimalloc would otherwise return free memory only in aligned runs of 2 MiB.
+        mi_option_disable(mi_option_allow_thp);
     }
 }
 

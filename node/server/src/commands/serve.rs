@@ -24,7 +24,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     // The metrics include sales, and the built-in HTTPS makes them reachable by everyone.
     config.http.metrics_need_key |= config.https.enabled;
     let logs = Logs::start(&config.node.log_settings())?;
-    disable_huge_pages();
+    crate::allocator::disable_huge_pages();
     onsale_connections::raise_file_limit();
     let threads = config.node.runtime_threads(crate::config::cores());
     // The single-threaded runtime needs no cross-thread wake-ups and runs tasks in order, so responses are batched.
@@ -38,10 +38,4 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     // Other threads still use the runtime's timers, and would panic if it were dropped. The process exits next anyway.
     std::mem::forget(runtime);
     result
-}
-
-/// Disables transparent huge pages. The small allocations of a thousand sales would use little of each 2 MiB page.
-pub(super) fn disable_huge_pages() {
-    // SAFETY: The call takes only integers. If it fails, the node merely uses more memory.
-    let _ = unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
 }

@@ -113,7 +113,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         (None, directory) => directory,
     };
     onsale_shop::install_translations(&super::languages::load(directory)?);
-    super::serve::disable_huge_pages();
+    crate::allocator::disable_huge_pages();
     onsale_connections::raise_file_limit();
     let runtime = tokio::runtime::Runtime::new().context("cannot start the runtime")?;
     runtime.spawn(logs.report_dropped_lines());
