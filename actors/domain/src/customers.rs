@@ -284,3 +284,44 @@ impl Stored for Customers {
         Some(Customers { last_id, mirrors, checksums, contacts, keys, consents, tags })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Replaces an event's contacts, which ends some keys and adds others, and then merges or separates customers.
+    fn change(all: &mut Customers, step: u32) {
+        let random = step.wrapping_mul(0x9e37_79b9);
+        let event = SaleId(u64::from(random >> 30));
+        let key = |number: u32| Key::from(random.rotate_left(number).wrapping_mul(0x85eb_ca6b) >> 27);
+        let contacts = Vec::from_iter((0..((random >> 27) & 7)).map(|number| (number, key(number))));
+        let block = Block { index: 0, checksum: u64::from(random | 1), contacts, replaced: vec![(0, 1), (5, 2)] };
+        let update = Update { event, base: all.mirror(event), erased: 0, blocks: vec![block] };
+        assert_eq!(all.update(&update, 0).ok(), Some(Vec::new()));
+        if let (Some(customer), Some(duplicate)) = (all.id_of_key(key(0)), all.id_of_key(key(1))) {
+            if step & 3 == 0 {
+                assert!(all.separate_customer(customer, 0).is_ok());
+            } else {
+                assert_eq!(all.merge_customers(customer, duplicate).is_ok(), customer != duplicate);
+            }
+        }
+    }
+
+    #[test]
+    fn restored_customers_decide_alike_although_their_slots_differ() {
+        let (mut running, mut had_other_slots) = (Customers::default(), false);
+        for step in 0..400u32 {
+            let mut restored = Customers::from_bytes(&running.to_bytes()).unwrap_or_default();
+            assert_eq!(restored, running);
+            had_other_slots |= restored.keys.in_range(0..=Key::MAX).ne(running.keys.in_range(0..=Key::MAX));
+            change(&mut running, step);
+            change(&mut restored, step);
+            assert_eq!(restored.to_bytes(), running.to_bytes());
+            assert!(restored.contacts_from(0).eq(running.contacts_from(0)));
+            for all in [&running, &restored] {
+                assert!(all.contacts.has_sound_index() && all.keys.has_sound_index());
+            }
+        }
+        assert!(had_other_slots);
+    }
+}
