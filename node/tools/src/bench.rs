@@ -14,8 +14,7 @@ use crate::local::{LocalCluster, Profile, Settings};
 
 mod baseline;
 mod books;
-mod buyer;
-mod client;
+mod buyers;
 mod customers;
 mod gate;
 mod loadgen;

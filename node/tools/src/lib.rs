@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! demo ─┬─ local   starts nodes as processes, kills and restarts them
-//! bench ┴─ load    buyers and visitors over gRPC
+//! bench ┼─ buyer   the steps of a purchase, also for the chaos tests
+//!       └─ load    calls over gRPC and HTTP
 //! audit            compares the responses to buyers with each replica, for the demo and the chaos tests
 //! crowd            fans and touts in virtual time, without nodes
 //! replay           replays a finished on-sale from a backup, optionally with other settings
@@ -12,6 +13,7 @@
 
 pub mod audit;
 pub mod bench;
+pub mod buyer;
 pub mod crowd;
 pub mod demo;
 pub mod load;

@@ -5,13 +5,13 @@
 //! of `session.proto` independently of the server, so that each side checks the other.
 //!
 //! ```text
-//! Client, WaitingRoomClient, Payments, TicketClient, TripClient ── adapter ── onsale_client::Client
+//! Client, WaitingRoomClient, Payments, TicketClient ── adapter ── onsale_client::Client
 //! bench ─┬─ session::Stream ── packed      no task and no allocation per call
 //!        ├─ unary::send                    one gRPC call
 //!        └─ payment_stream::PaymentStream  starts many payments per message
 //! ```
 
-mod adapter;
+pub(crate) mod adapter;
 pub mod call;
 pub mod client;
 pub mod connect;
@@ -25,7 +25,6 @@ pub mod payments;
 pub(crate) mod rejection;
 pub mod session;
 pub mod slab;
-pub mod trips;
 pub mod unary;
 pub mod venue;
 pub mod visitors;
@@ -35,5 +34,4 @@ pub use client::{Client, GaveUp};
 pub use counter::TicketClient;
 pub use payment_stream::PaymentStream;
 pub use payments::Payments;
-pub use trips::TripClient;
 pub use visitors::{Pass, WaitingRoomClient};

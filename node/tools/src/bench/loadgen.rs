@@ -15,13 +15,13 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::Instant;
 
-use super::buyer::{self, Transport};
 use super::measure::{Stats, Stopwatch};
 use super::setup::{Connection, Fixture};
 use super::stock::Stock;
 use super::tally::Tally;
 use super::workload::SeatRequest;
-use super::{Args, Mode, Workload, client, stream, unary};
+use super::{Args, Mode, Workload, buyers, stream, unary};
+use crate::buyer::LibraryShop;
 use crate::load::keys::IdGenerator;
 use crate::local::LocalCluster;
 use crate::local::api::{self, Api};
@@ -186,8 +186,8 @@ async fn connect(
             Mode::Stream => tasks.spawn_local(stream::run(task, channel, key)),
             Mode::Client => {
                 let client = crate::load::connect::builder(vec![channel], &key).build()?;
-                tasks.spawn_local(client::count_retries(client.clone(), Rc::clone(shared)));
-                tasks.spawn_local(buyer::run(task, Transport::Library(client)))
+                tasks.spawn_local(buyers::count_retries(client.clone(), Rc::clone(shared)));
+                tasks.spawn_local(buyers::run(task, LibraryShop::new(client)))
             }
             Mode::Unary | Mode::UnaryMinimal => {
                 let mut minimal = None;
@@ -197,8 +197,7 @@ async fn connect(
                     tasks.spawn_local(Rc::clone(&client).run(io));
                     minimal = Some(client);
                 }
-                let caller = Box::new(unary::Caller::new(channel, key, minimal));
-                tasks.spawn_local(buyer::run(task, Transport::Unary(caller)))
+                tasks.spawn_local(buyers::run(task, unary::UnaryShop::new(channel, key, minimal, Rc::clone(shared))))
             }
         };
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use onsale_cluster::components::{Net, WallClock};
+use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::WatchOrdersRequest;
 use onsale_units::lock;
 use serde::Serialize;
@@ -18,11 +18,12 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::setup::{leader_first, test_event};
 use super::{Args, Output, Workload};
-use crate::load::connect::{self, Bearer, MachineClock, Tcp};
+use crate::buyer::{Buyer, DEFAULT_TTL, LibraryShop};
+use crate::load::connect::{self, Bearer, Tcp};
 use crate::load::http::Connection;
-use crate::load::keys::IdGenerator;
+use crate::load::keys::SharedIds;
 use crate::load::latencies::Latencies;
-use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
+use crate::load::{Line, PaymentStream, adapter, venue};
 use crate::local::api;
 use crate::local::provider::RunningProvider;
 use crate::local::{LocalCluster, process};
@@ -72,7 +73,7 @@ type Waiting = Arc<Mutex<HashMap<Bytes, oneshot::Sender<()>>>>;
 /// State that all buyers share.
 struct Shop {
     event: u64,
-    holds: Client,
+    holds: LibraryShop,
     payments: PaymentStream,
     waiting: Waiting,
     provider: String,
@@ -86,11 +87,10 @@ pub async fn run(args: &Args) -> anyhow::Result<Output> {
     let fault_rate = 0.0;
     let (local, provider) = LocalCluster::start_with_provider(args.settings()?, fault_rate).await?;
     let shop = Arc::new(open_shop(&local, &provider).await?);
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+    let ids = SharedIds::new(args.seed);
     let mut buyers = JoinSet::new();
-    for buyer in 0..u64::from(args.concurrency()) {
-        let keys = IdGenerator::new(args.seed.wrapping_mul(65_537).wrapping_add(buyer), &wall);
-        buyers.spawn(buy(Arc::clone(&shop), keys));
+    for _ in 0..args.concurrency() {
+        buyers.spawn(buy(Arc::clone(&shop), Buyer::new(shop.holds.clone(), ids.clone())));
     }
     // Warm up, then measure. `usage` returns the CPU times of the nodes, the provider and this process, in that order.
     sleep(args.warmup()).await;
@@ -192,7 +192,7 @@ async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::
     });
     Ok(Shop {
         event: event.event_id,
-        holds: Client::session(Arc::clone(&net), nodes.clone(), key.clone()),
+        holds: LibraryShop::new(adapter::builder(connect::channels(&net, &nodes)?, &key).build()?),
         payments: PaymentStream::open(&net, &nodes[0], key.clone()).await?,
         waiting,
         provider: provider.address().to_owned(),
@@ -203,12 +203,11 @@ async fn open_shop(local: &LocalCluster, provider: &RunningProvider) -> anyhow::
 }
 
 /// Buys one ticket at a time until the run ends.
-async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
+async fn buy(shop: Arc<Shop>, mut buyer: Buyer<LibraryShop>) -> anyhow::Result<()> {
     let mut browser = Connection::open(&shop.provider).await?;
     while !shop.is_over.load(Ordering::Relaxed) {
         let start = Instant::now();
-        keys.tick(start);
-        timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut keys)).await.context("a purchase timed out")??;
+        timeout(TIMEOUT, buy_one(&shop, &mut browser, &mut buyer)).await.context("a purchase timed out")??;
         shop.paid.fetch_add(1, Ordering::Relaxed);
         let took = start.elapsed();
         lock(&shop.latencies).record(took);
@@ -216,15 +215,12 @@ async fn buy(shop: Arc<Shop>, mut keys: IdGenerator) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut IdGenerator) -> anyhow::Result<()> {
-    let (hold, key, order) = (keys.next_id(), keys.next_id(), keys.next_id());
-    let call = Call::hold_for_new_buyer(hold, Line::best(1));
-    if let Answer::Rejected { why: reason, .. } = shop.holds.call(shop.event, hold, call, TIMEOUT).await? {
-        bail!("a hold was rejected, possibly because the event is sold out: {reason:?}");
-    }
+async fn buy_one(shop: &Shop, browser: &mut Connection, buyer: &mut Buyer<LibraryShop>) -> anyhow::Result<()> {
+    let held = buyer.hold(shop.event, vec![Line::best(1)], DEFAULT_TTL).await;
+    let (held, order) = (held.context("a hold failed, possibly because the event is sold out")?, buyer.new_id());
     let (paid_tx, paid_rx) = oneshot::channel();
     lock(&shop.waiting).insert(Bytes::copy_from_slice(&order), paid_tx);
-    let page = shop.payments.begin(shop.event, &key, &hold, &order).await?.url;
+    let page = shop.payments.begin(shop.event, &order, &held.hold, &order).await?.url;
     let (_, path) = page.split_at(page.find("/pay").context("the payment page URL has no path")?);
     let host = &shop.provider;
     let request = format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 6\r\n\r\ndo=pay");

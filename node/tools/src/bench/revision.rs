@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_client::{Client, Hold};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::setup::live_event;
 use super::{Args, Output};
-use crate::load::venue;
+use crate::buyer::{Buyer, LibraryShop};
+use crate::load::keys::SharedIds;
+use crate::load::{Line, venue};
 use crate::local::LocalCluster;
 use crate::local::api::{self, NewEvent};
 
@@ -35,8 +36,13 @@ pub async fn run(args: &Args, seats: u32) -> anyhow::Result<Output> {
         Ok((key, api.open_event(&event)?.event_id))
     })
     .await?;
-    let client = local.partner_client(&key)?.batching(false).build()?;
-    let orders = futures::stream::iter(0..seats / 4).map(|_| order(&client, event, 2));
+    let (shop, ids) =
+        (LibraryShop::new(local.partner_client(&key)?.batching(false).build()?), SharedIds::new(args.seed));
+    let order = |quantity: u16| {
+        let mut buyer = Buyer::new(shop.clone(), ids.clone());
+        async move { buyer.buy(event, Line::best(quantity)).await.map(drop) }
+    };
+    let orders = futures::stream::iter(0..seats / 4).map(|_| order(2));
     orders.buffer_unordered(64).try_collect::<()>().await?;
 
     let api = local.api();
@@ -53,7 +59,7 @@ pub async fn run(args: &Args, seats: u32) -> anyhow::Result<Output> {
     let mut times = Vec::new();
     while times.is_empty() || !revising.is_finished() {
         let start = Instant::now();
-        order(&client, event, 1).await?;
+        order(1).await?;
         times.push(start.elapsed());
         sleep(BUYER_PAUSE).await;
     }
@@ -67,9 +73,4 @@ pub async fn run(args: &Args, seats: u32) -> anyhow::Result<Output> {
     );
     let json = json!({ "workload": "revise", "seats": seats, "revision_ms": revision_ms, "p50_ms": p50_ms, "pause_ms": pause_ms });
     Output::new(text, &json)
-}
-
-async fn order(client: &Client, event: u64, seats: u32) -> anyhow::Result<()> {
-    let buyer = client.new_key().await?;
-    Ok(super::client::hold_and_confirm(client, Hold::best(event, seats).buyer(buyer).into()).await?)
 }

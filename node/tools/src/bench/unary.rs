@@ -1,18 +1,17 @@
-//! Buys with one gRPC call for each request, and counts the retries.
+//! A shop that makes one gRPC call for each request, and counts the retries.
 
 mod minimal;
 
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::bail;
 use onsale_proto::channel::v1::session_call::Call as Request;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 
-use super::loadgen::Operation;
-use super::tally::Tally;
-use crate::load::call::{Call, Id, Rejected};
+use super::loadgen::Shared;
+use crate::buyer::{Failure, Outcome, Shop};
+use crate::load::call::{Call, Id, Run};
 use crate::load::connect::Bearer;
 use crate::load::unary::{self, Sales, Verdict};
 
@@ -21,52 +20,41 @@ pub use self::minimal::MinimalClient;
 
 const RETRY_DELAY: Duration = Duration::from_millis(2);
 
-pub struct Caller {
+#[derive(Clone)]
+pub struct UnaryShop {
     sales: Sales,
     /// A hand-written gRPC client that is cheaper than the generated one, but reports only success.
     minimal: Option<Rc<MinimalClient>>,
+    shared: Rc<Shared>,
 }
 
-impl Caller {
-    pub fn new(channel: Channel, key: Bearer, minimal: Option<Rc<MinimalClient>>) -> Caller {
-        Caller { sales: Sales::new(InterceptedService::new(channel, key)), minimal }
+impl UnaryShop {
+    pub fn new(channel: Channel, key: Bearer, minimal: Option<Rc<MinimalClient>>, shared: Rc<Shared>) -> UnaryShop {
+        UnaryShop { sales: Sales::new(InterceptedService::new(channel, key)), minimal, shared }
     }
+}
 
-    /// `hold` and `order` are also the idempotency keys.
-    pub async fn buy(
-        &self,
-        operation: Operation,
-        hold: Id,
-        order: Id,
-        tally: &Tally,
-    ) -> anyhow::Result<Result<(), Rejected>> {
-        let place = Call::hold_for_new_buyer(hold, operation.seats.line());
-        if let Err(rejection) = self.call(operation.event, hold, &place, tally).await? {
-            return Ok(Err(rejection));
-        }
-        let confirm = Call::ConfirmHold { hold, order, payment: "bench".to_owned() };
-        self.call(operation.event, order, &confirm, tally).await
-    }
-
-    /// Retries the call until it is decided.
-    async fn call(&self, event: u64, key: Id, call: &Call, tally: &Tally) -> anyhow::Result<Result<(), Rejected>> {
+impl Shop for UnaryShop {
+    /// Returns no seats, because the benchmark does not look at them.
+    async fn send(&mut self, event: u64, key: Id, call: Call) -> Outcome<Vec<Run>> {
+        let tally = &self.shared.tally;
         if let Some(minimal) = &self.minimal {
-            let is_done = match unary::request(event, key, call) {
+            let is_done = match unary::request(event, key, &call) {
                 Request::PlaceHold(request) => minimal.call(request).await.is_some(),
                 Request::ConfirmHold(request) => minimal.call(request).await.is_some(),
                 _ => false,
             };
             if is_done {
-                return Ok(Ok(()));
+                return Ok(Vec::new());
             }
             // The generated client repeats the call with the same key, and learns why it failed.
             tally.record_failure();
         }
-        while let Err(status) = unary::send(self.sales.clone(), event, key, call).await {
+        while let Err(status) = unary::send(self.sales.clone(), event, key, &call).await {
             let mut delay = RETRY_DELAY;
             match unary::classify(&status) {
-                Verdict::Rejected { why: rejection, .. } => return Ok(Err(rejection)),
-                Verdict::Final => bail!("a call failed: {status}"),
+                Verdict::Rejected { why: rejection, .. } => return Err(rejection.into()),
+                Verdict::Final => return Err(Failure::Unknown(format!("a call failed: {status}"))),
                 Verdict::Unknown => tally.record_unknown(),
                 Verdict::Later(retry_after) => {
                     tally.record_failure();
@@ -76,6 +64,6 @@ impl Caller {
             }
             tokio::time::sleep(delay).await;
         }
-        Ok(Ok(()))
+        Ok(Vec::new())
     }
 }

@@ -1,5 +1,5 @@
-//! Simulates the buyers that the waiting room has admitted. Each looks at the seat map, places a hold through its
-//! partner's client, pauses, and then pays or leaves. Near the end, buyers take any single seats that are left over.
+//! Decides what the waiting room's admitted visitors do. Each looks at the seat map, places a hold through its partner,
+//! pauses, and then pays or leaves. Near the end, buyers take any single seats that are left over.
 //!
 //! A *party* is a group that wants to sit together.
 
@@ -8,12 +8,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use onsale_proto::channel::v1::{Payment, PaymentState, RejectionReason as Reason, Trip};
+use onsale_proto::channel::v1::{Payment, RejectionReason as Reason, Trip};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::watch;
-use tokio::time::error::Elapsed;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::kinds::TicketKinds;
 use super::layout::{Layout, Leftover, View};
@@ -21,19 +20,14 @@ use super::ledger::BuyerRecord;
 use super::party::{End, Offer, Party, Preference};
 use super::queue::PASS_TICKETS;
 use crate::audit::ConfirmedOrder;
-use crate::load::call::Id;
-use crate::load::keys::IdGenerator;
-use crate::load::{Answer, Call, Client, GaveUp, Line, Payments, Rejected, Run, TripClient};
+use crate::buyer::{Buyer, DEFAULT_TTL, Failure, Held, LibraryShop, Outcome, Submits};
+use crate::load::Line;
 use crate::local::{api, provider};
 
-/// How long a buyer waits for a response. It is far longer than any failover.
-const CALL_LIMIT: Duration = Duration::from_secs(90);
 /// When less than this share of places is available, the rest is sold seat by seat instead of to parties.
 const LEFTOVERS_BELOW_PERCENT: u64 = 2;
 /// The share of admitted visitors who never use their pass.
 const NO_SHOWS_PER_MILLE: u32 = 100;
-/// How often a buyer checks the status of a payment.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// State that all buyers share.
 pub struct Sale {
@@ -57,22 +51,15 @@ pub struct Sale {
     pub only_leftovers: AtomicBool,
 }
 
-pub struct PartnerClients {
-    pub sales: Client,
-    pub payments: Payments,
-    pub trips: TripClient,
-}
-
-pub struct Buyer {
+/// An admitted visitor.
+pub struct Fan {
     pub sale: Arc<Sale>,
-    pub partner: Arc<PartnerClients>,
-    pub visitor: Id,
-    pub pass: String,
-    pub keys: IdGenerator,
+    pub buyer: Buyer<LibraryShop>,
+    pub party: Party,
     pub rng: StdRng,
 }
 
-impl Buyer {
+impl Fan {
     pub async fn run(mut self) {
         if self.rng.random_range(0..1000) < NO_SHOWS_PER_MILLE {
             self.sale.record.stats().no_shows += 1;
@@ -87,7 +74,7 @@ impl Buyer {
                 }
             }
         } else {
-            let party = Party::for_visitor(&self.sale.offer, &self.visitor);
+            let party = self.party.clone();
             self.buy_for(&party).await;
         }
     }
@@ -106,23 +93,24 @@ impl Buyer {
 
     async fn buy_for(&mut self, party: &Party) {
         self.sale.record.stats().parties += 1;
-        let Some((hold, seats)) = self.find_seats(party).await else {
+        let Some(held) = self.find_seats(party).await else {
             self.sale.record.stats().found_no_seats += 1;
             return;
         };
         // Count the parties that the node's best-available search seated apart.
         let best = matches!(party.preference, Preference::Best | Preference::Category(_));
-        if best && self.sale.kinds.is_none() && party.size > 1 && !self.sale.layout.are_adjacent(&seats) {
+        if best && self.sale.kinds.is_none() && party.size > 1 && !self.sale.layout.are_adjacent(&held.seats) {
             self.sale.record.stats().split_groups += 1;
         }
         self.think(0.4..1.4).await;
         match party.end {
             End::Pays => {
-                self.pay(hold, seats, party.submits_twice).await;
+                self.pay(held, party.submits).await;
             }
             End::Abandons => self.sale.record.stats().expired += 1,
             End::Releases => {
-                if let Some(Answer::Done { .. }) = self.call(Call::ReleaseHold { hold }).await {
+                let released = self.buyer.release(&held).await;
+                if self.record(released).is_ok() {
                     let mut stats = self.sale.record.stats();
                     stats.released += 1;
                     stats.acknowledged(Instant::now());
@@ -132,7 +120,7 @@ impl Buyer {
     }
 
     /// Places a hold for the party, and relaxes its preferences after each rejection.
-    async fn find_seats(&mut self, party: &Party) -> Option<(Id, Vec<Run>)> {
+    async fn find_seats(&mut self, party: &Party) -> Option<Held> {
         if let Some(kinds) = self.sale.kinds.clone() {
             return self.find_tickets(&kinds, party).await;
         }
@@ -140,11 +128,11 @@ impl Buyer {
         let mut split = false;
         for _ in 0..8 {
             let line = self.line(preference, party.size, split)?;
-            let rejection = match self.hold(vec![line], None).await? {
-                Ok(held) => return Some(held),
-                Err(rejection) => rejection,
+            let reason = match self.hold(vec![line], None).await {
+                Err(Failure::Rejected(reason)) => reason,
+                outcome => return outcome.ok(),
             };
-            match (reason(rejection), preference) {
+            match (reason, preference) {
                 // Another buyer was faster, so pick again.
                 (Reason::SeatTaken, Preference::Chosen) => {}
                 (
@@ -161,11 +149,12 @@ impl Buyer {
     }
 
     /// Tries a few of an example event's ticket kinds, and then falls back to any available place.
-    async fn find_tickets(&mut self, kinds: &TicketKinds, party: &Party) -> Option<(Id, Vec<Run>)> {
+    async fn find_tickets(&mut self, kinds: &TicketKinds, party: &Party) -> Option<Held> {
         for _ in 0..4 {
             let (lines, trip) = kinds.request(party.size, party.would_split, &mut self.rng);
-            if let Ok(held) = self.hold(lines, trip).await? {
-                return Some(held);
+            match self.hold(lines, trip).await {
+                Err(Failure::Rejected(_)) => {}
+                outcome => return outcome.ok(),
             }
         }
         let view = Arc::clone(&self.sale.view.borrow());
@@ -175,7 +164,7 @@ impl Buyer {
             }
             Leftover::Seat { section, seat, .. } => Line::Seats(kinds.seats_sold_with(section, seat)),
         };
-        self.hold(vec![line], None).await?.ok()
+        self.hold(vec![line], None).await.ok()
     }
 
     fn line(&mut self, preference: Preference, size: u16, split: bool) -> Option<Line> {
@@ -224,14 +213,13 @@ impl Buyer {
             }),
         };
         match self.hold(vec![line], None).await {
-            Some(Ok((hold, seats))) => {
-                let submits_twice = false;
-                if self.pay(hold, seats, submits_twice).await {
+            Ok(held) => {
+                if self.pay(held, Submits::Once).await {
                     self.sale.record.stats().leftover_orders += 1;
                 }
                 true
             }
-            Some(Err(rejection)) if matches!(reason(rejection), Reason::PassSpent | Reason::PassExpired) => false,
+            Err(Failure::Rejected(Reason::PassSpent | Reason::PassExpired)) => false,
             // Another buyer was faster. Wait for the seat map to be refreshed.
             _ => {
                 self.think(0.2..1.5).await;
@@ -240,108 +228,47 @@ impl Buyer {
         }
     }
 
-    /// Places a hold. Returns its ID and seats, the sale's rejection, or `None` if there was no response.
-    async fn hold(&mut self, lines: Vec<Line>, trip: Option<Trip>) -> Option<Result<(Id, Vec<Run>), Rejected>> {
-        let (hold, buyer) = (self.key(), self.visitor);
+    async fn hold(&mut self, lines: Vec<Line>, trip: Option<Trip>) -> Outcome<Held> {
+        self.buyer.shop.trip = trip;
         let start = Instant::now();
-        let answer = match trip {
-            Some(trip) => {
-                let call = self.partner.trips.hold(self.sale.event, &hold, &buyer, &self.pass, &lines, trip);
-                self.ok_or_record(timeout(CALL_LIMIT, call).await)
-            }
-            None => self.call(Call::PlaceHold { pass: self.pass.clone(), hold, buyer, ttl_s: 0, lines }).await,
-        };
-        match answer? {
-            Answer::Done { seats, .. } => {
-                let now = Instant::now();
-                let mut stats = self.sale.record.stats();
-                stats.record_hold(now.duration_since(start), now);
-                Some(Ok((hold, seats)))
-            }
-            Answer::Rejected { why: rejection, .. } => {
-                self.sale.record.stats().refused(rejection.reason);
-                Some(Err(rejection))
-            }
-        }
+        let outcome = self.buyer.hold(self.sale.event, lines, DEFAULT_TTL).await;
+        let held = self.record(outcome)?;
+        self.sale.record.stats().record_hold(start.elapsed(), Instant::now());
+        Ok(held)
     }
 
-    /// Pays for a hold on the provider's page, and returns whether the seats were bought. With `twice`, the payment is
-    /// started twice, which must lead to the same page.
-    async fn pay(&mut self, hold: Id, seats: Vec<Run>, twice: bool) -> bool {
-        let (order, key) = (self.key(), self.key());
-        let Some(first) = self.start_payment(&key, &hold, &order).await else {
-            return false;
-        };
-        if twice && let Some(second) = self.start_payment(&key, &hold, &order).await {
-            let mut stats = self.sale.record.stats();
-            stats.duplicates += 1;
-            // Count duplicate requests that got a different response.
-            stats.inconsistent_responses += u64::from(!is_same_page(&first, &second));
-        }
-        let page = match first {
+    /// Pays for a hold on the provider's page, and returns whether the seats were bought.
+    async fn pay(&mut self, held: Held, submits: Submits) -> bool {
+        let order = self.buyer.new_id();
+        let started = self.buyer.start_payment(&held, order, submits).await;
+        let is_answered = !matches!(started, Err(Failure::NotApplied(_) | Failure::Unknown(_)));
+        self.sale.record.stats().duplicates += u64::from(submits == Submits::Twice && is_answered);
+        let page = match self.record(started) {
             Ok(payment) => payment.url,
-            Err(rejection) => {
-                let mut stats = self.sale.record.stats();
-                stats.refused(rejection.reason);
-                stats.expired += u64::from(reason(rejection) == Reason::HoldExpired);
+            Err(failure) => {
+                self.sale.record.stats().expired += u64::from(failure == Failure::Rejected(Reason::HoldExpired));
                 return false;
             }
         };
         if let Err(error) = api::run_blocking(move || provider::pay_on_page(&page)).await {
             self.sale.record.stats().last_error = Some(error.to_string());
         }
-        self.await_payment(order, seats).await
-    }
-
-    async fn start_payment(&self, key: &Id, hold: &Id, order: &Id) -> Option<Result<Payment, Rejected>> {
-        let start = self.partner.payments.start(self.sale.event, key, hold, order);
-        self.ok_or_record(timeout(CALL_LIMIT, start).await)
-    }
-
-    /// Polls until the order is paid or its payment is being refunded. Returns whether it is paid.
-    async fn await_payment(&self, order: Id, seats: Vec<Run>) -> bool {
-        let deadline = Instant::now() + CALL_LIMIT;
-        while Instant::now() < deadline {
-            let poll = self.partner.payments.status(self.sale.event, &order);
-            let Some(Ok(payment)) = self.ok_or_record(timeout(CALL_LIMIT, poll).await) else {
-                return false;
-            };
-            if payment.state() == PaymentState::Paid {
-                self.sale.record.stats().record_order(ConfirmedOrder { order, seats }, Instant::now());
-                return true;
-            }
-            // The money arrived but bought no order, which is counted as an expired hold.
-            if payment.refund_due + payment.refunded + payment.unmatched > 0 {
-                self.sale.record.stats().expired += 1;
-                return false;
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-        self.sale.record.stats().given_up += 1;
-        false
-    }
-
-    /// Returns a call's response, or records that the call failed.
-    fn ok_or_record<T>(&self, result: Result<Result<T, GaveUp>, Elapsed>) -> Option<T> {
-        let message = match result {
-            Ok(Ok(response)) => return Some(response),
-            Ok(Err(error)) => error.to_string(),
-            Err(elapsed) => elapsed.to_string(),
+        let outcome = self.buyer.shop.await_payment(held.event, order, has_bought_nothing).await;
+        let Ok(is_paid) = self.record(outcome) else {
+            return false;
         };
         let mut stats = self.sale.record.stats();
-        stats.given_up += 1;
-        stats.last_error = Some(message);
-        None
+        if is_paid {
+            stats.record_order(ConfirmedOrder { order, seats: held.seats }, Instant::now());
+        } else {
+            stats.expired += 1;
+        }
+        is_paid
     }
 
-    fn key(&mut self) -> Id {
-        self.keys.tick(Instant::now());
-        self.keys.next_id()
-    }
-
-    async fn call(&mut self, call: Call) -> Option<Answer> {
-        let key = self.key();
-        self.ok_or_record(Ok(self.partner.sales.call(self.sale.event, key, call, CALL_LIMIT).await))
+    /// Counts the outcome if it is a failure.
+    fn record<T>(&self, outcome: Outcome<T>) -> Outcome<T> {
+        outcome.inspect_err(|failure| self.sale.record.stats().record_failure(failure))
     }
 }
 
@@ -368,15 +295,7 @@ impl Sale {
     }
 }
 
-fn reason(rejection: Rejected) -> Reason {
-    Reason::try_from(i32::from(rejection.reason)).unwrap_or_default()
-}
-
-/// Whether two answers send a buyer to the same page.
-fn is_same_page(first: &Result<Payment, Rejected>, second: &Result<Payment, Rejected>) -> bool {
-    match (first, second) {
-        (Ok(a), Ok(b)) => a.order_id == b.order_id && a.amount == b.amount && a.url == b.url,
-        (Err(a), Err(b)) => a.reason == b.reason,
-        _ => false,
-    }
+/// Returns whether the money has arrived but bought no order, which is counted as an expired hold.
+fn has_bought_nothing(payment: &Payment) -> bool {
+    payment.refund_due + payment.refunded + payment.unmatched > 0
 }

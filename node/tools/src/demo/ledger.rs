@@ -9,6 +9,7 @@ use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::audit::ConfirmedOrder;
+use crate::buyer::Failure;
 use crate::load::latencies::Latencies;
 
 /// The record that all buyers share. Its lock is held only briefly.
@@ -74,8 +75,15 @@ impl Stats {
         self.acknowledged(now);
     }
 
-    pub fn refused(&mut self, reason: u16) {
-        *self.refusals.entry(reason).or_insert(0) += 1;
+    pub(crate) fn record_failure(&mut self, failure: &Failure) {
+        match failure {
+            Failure::Rejected(reason) => *self.refusals.entry(*reason as u16).or_insert(0) += 1,
+            Failure::Inconsistent(_) => self.inconsistent_responses += 1,
+            Failure::NotApplied(message) | Failure::Unknown(message) => {
+                self.given_up += 1;
+                self.last_error = Some(message.clone());
+            }
+        }
     }
 
     pub fn acknowledged(&mut self, now: Instant) {

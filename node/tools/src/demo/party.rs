@@ -3,6 +3,7 @@
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
+use crate::buyer::Submits;
 use crate::load::call::Id;
 
 /// The frequency of each party size from 1 to 8, per thousand parties.
@@ -24,7 +25,7 @@ pub struct Party {
     /// Whether the party accepts seats that are not adjacent.
     pub would_split: bool,
     pub end: End,
-    pub submits_twice: bool,
+    pub submits: Submits,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,7 +89,7 @@ impl Party {
                 (true, true) => End::Releases,
                 (true, false) => End::Abandons,
             },
-            submits_twice: chance(rng, TWICE_PER_MILLE),
+            submits: if chance(rng, TWICE_PER_MILLE) { Submits::Twice } else { Submits::Once },
         }
     }
 }

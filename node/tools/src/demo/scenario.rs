@@ -12,14 +12,15 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use onsale_cluster::components::{Net, WallClock};
+use onsale_client::Client;
+use onsale_cluster::components::Net;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::buyers::{Buyer, PartnerClients, Sale};
+use super::buyers::{Fan, Sale};
 use super::kills::Kills;
 use super::kinds::TicketKinds;
 use super::layout::{Layout, View};
@@ -32,11 +33,11 @@ use super::report::{Admissions, Report, Summary, format_count};
 use super::screen::{Progress, Screen};
 use super::{Args, HOLD_TTL_S, Venue, audit_log, kill_plan, target_duration, watcher};
 use crate::audit::Findings;
+use crate::buyer::{Buyer, LibraryShop};
 use crate::load::call::Id;
-use crate::load::client::RetryStats;
-use crate::load::connect::{Bearer, MachineClock, Tcp};
-use crate::load::keys::IdGenerator;
-use crate::load::{Client, Payments, TripClient, WaitingRoomClient};
+use crate::load::connect::{self, Bearer, Tcp};
+use crate::load::keys::SharedIds;
+use crate::load::{WaitingRoomClient, adapter};
 use crate::local::api::{self, Api, NewEvent, Partner};
 use crate::local::provider::RunningProvider;
 use crate::local::{LocalCluster, Settings};
@@ -46,7 +47,6 @@ pub struct Scenario {
     cluster: DemoCluster,
     api: Api,
     net: Arc<dyn Net>,
-    wall: Arc<dyn WallClock>,
     sale: Arc<Sale>,
     prices: Prices,
     visitors: u64,
@@ -68,6 +68,8 @@ const PER_S_MIN: f64 = 20.0;
 /// The share of the provider's webhooks that are duplicated, delayed or dropped.
 pub(crate) const WEBHOOK_FAULTS: f64 = 0.05;
 const STEP: Duration = Duration::from_millis(100);
+/// How long a buyer waits for a response. It is far longer than any failover.
+const CALL_LIMIT: Duration = Duration::from_secs(90);
 /// The demo fails if no write is acknowledged for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(100);
 /// How many in ten visitors use the partner with a session stream.
@@ -132,7 +134,6 @@ impl Scenario {
             cluster: DemoCluster { local, partners, event, observer, provider },
             api,
             net,
-            wall: Arc::new(MachineClock),
             sale: Arc::new(sale),
             prices,
             visitors,
@@ -187,8 +188,7 @@ impl Scenario {
                             is_open = true;
                             start = Instant::now();
                         }
-                        let buyer = self.buyer(next?, &clients, &mut rng);
-                        buyers.spawn(buyer.run());
+                        buyers.spawn(self.fan(next?, &clients, &mut rng).run());
                     }
                 }
             }
@@ -231,7 +231,7 @@ impl Scenario {
         self,
         args: &Args,
         kills: &Kills,
-        clients: &[Arc<PartnerClients>],
+        clients: &[Client],
         crowds: &[Crowd],
         duration: Duration,
     ) -> anyhow::Result<(Report, DemoCluster)> {
@@ -243,32 +243,24 @@ impl Scenario {
         eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, revenue) = self.audit().await?;
         let admissions = Admissions { passes_spent_twice, ..self.audit_room(crowds).await? };
-        let counters =
-            Vec::from_iter(clients.iter().flat_map(|it| [it.sales.retry_stats(), it.payments.retry_stats()]));
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
         let dir = self.cluster.local.directory().to_owned();
         let log_verdict = api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
         let report = Report {
             audit_log: Some(log_verdict),
-            ..self.report(args, kills, &counters, duration, findings, admissions)
+            ..self.report(args, kills, clients, duration, findings, admissions)
         };
         Ok((report.with_revenue(revenue), self.cluster))
     }
 
-    fn clients(&self) -> anyhow::Result<[Arc<PartnerClients>; 2]> {
-        let (net, nodes) = (&self.net, self.cluster.local.partner_addresses());
-        let clients = |sales: Client, key: &Bearer| {
-            let (payments, trips) = (Payments::new(net, &nodes, key)?, TripClient::new(net, &nodes, key)?);
-            anyhow::Ok(Arc::new(PartnerClients { sales, payments, trips }))
+    fn clients(&self) -> anyhow::Result<[Client; 2]> {
+        let builder = |partner: usize| {
+            // The two partners start with different nodes.
+            let mut channels = connect::channels(&self.net, &self.cluster.local.partner_addresses())?;
+            channels.rotate_left(partner);
+            anyhow::Ok(adapter::builder(channels, &bearer(&self.cluster.partners[partner])?).timeout(CALL_LIMIT))
         };
-        let (first, second) = (bearer(&self.cluster.partners[0])?, bearer(&self.cluster.partners[1])?);
-        // The two partners start with different nodes.
-        let mut rotated = nodes.clone();
-        rotated.rotate_left(1);
-        Ok([
-            clients(Client::session(Arc::clone(net), nodes.clone(), first.clone()), &first)?,
-            clients(Client::unary(net, &rotated, second.clone())?, &second)?,
-        ])
+        Ok([builder(0)?.build()?, builder(1)?.batching(false).build()?])
     }
 
     /// Generates each partner's visitors.
@@ -284,14 +276,12 @@ impl Scenario {
         Ok(crowds)
     }
 
-    fn buyer(&self, admitted: Admitted, clients: &[Arc<PartnerClients>; 2], rng: &mut StdRng) -> Buyer {
-        let (partner, seed) = (admitted.crowd.min(1), rng.random::<u64>());
-        Buyer {
+    fn fan(&self, admitted: Admitted, clients: &[Client; 2], rng: &mut StdRng) -> Fan {
+        let (shop, seed) = (LibraryShop::new(clients[admitted.crowd].clone()), rng.random::<u64>());
+        Fan {
             sale: Arc::clone(&self.sale),
-            partner: Arc::clone(&clients[partner]),
-            visitor: admitted.visitor,
-            pass: admitted.pass.text,
-            keys: IdGenerator::new(seed, &self.wall),
+            buyer: Buyer::new(shop, SharedIds::new(seed)).admitted(admitted.visitor, admitted.pass.text),
+            party: Party::for_visitor(&self.sale.offer, &admitted.visitor),
             rng: StdRng::seed_from_u64(seed),
         }
     }
@@ -338,16 +328,13 @@ impl Scenario {
         &self,
         args: &Args,
         kills: &Kills,
-        counters: &[&RetryStats],
+        clients: &[Client],
         duration: Duration,
         findings: Findings,
         admissions: Admissions,
     ) -> Report {
         let stats = self.sale.record.stats();
         let seconds = duration.as_secs_f64();
-        let total = |field: fn(&RetryStats) -> &AtomicU64| -> u64 {
-            counters.iter().map(|it| field(it).load(Ordering::Relaxed)).sum()
-        };
         Report {
             summary: Summary {
                 seats_total: self.sale.for_sale,
@@ -383,8 +370,8 @@ impl Scenario {
             refusals: stats.refusals.clone(),
             duplicates: stats.duplicates,
             inconsistent: stats.inconsistent_responses,
-            retries: total(|it| &it.retries),
-            unknown: total(|it| &it.unknown),
+            retries: clients.iter().map(|it| it.stats().retries).sum(),
+            unknown: clients.iter().map(|it| it.stats().unknown).sum(),
             kills: kills.done(),
             abandoned: stats.given_up,
             nodes: self.cluster.local.nodes().len(),

@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 use self::crowd::Crowd;
 use self::findings::Findings;
 use self::settlement::Settlement;
-use self::shop::Shop;
+use self::shop::SeasonShop;
 use super::kills::Kills;
 use super::queue::{self, Admitted};
 use super::report::Admissions;
@@ -85,8 +85,8 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let groups = events.iter().map(|event| Ok(api.event(*event)?.group));
     let groups = groups.collect::<anyhow::Result<Vec<u32>>>()?;
 
-    let shop = Shop::new(&local, &partner.key, events.clone(), args.seed)?;
-    let crowd = Arc::new(Crowd::new(shop, seats()?));
+    let shop = SeasonShop::new(&local, &partner.key, events.clone())?;
+    let crowd = Arc::new(Crowd::new(shop, seats()?, args.seed));
     let for_sale = crowd.for_sale();
     eprintln!("  {for_sale} seats in each of {} events, in Raft groups {groups:?}", events.len());
 

@@ -1,15 +1,14 @@
-//! Makes the calls of `load` with the client library, and converts its results and counters.
+//! Makes the calls of `load` with the client library, and converts its results.
 
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use onsale_client::{Client, ConfigError, Error, Rpc};
-use onsale_proto::channel::v1::FailureReason;
+use onsale_client::{Builder, Client, ConfigError, Error, Rpc};
 use onsale_proto::channel::v1::session_call::Call as Request;
+use onsale_proto::channel::v1::{FailureReason, SessionDone};
 use tonic::transport::Channel;
 
 use super::call::{Answer, Call, Id, Rejected};
-use super::client::{GaveUp, RetryStats};
+use super::client::GaveUp;
 use super::connect::{self, Bearer};
 use super::rejection;
 use super::unary::{self, done_answer};
@@ -21,21 +20,12 @@ pub struct Adapter {
     /// Without a valid address, each call returns this error.
     client: Result<Client, ConfigError>,
     is_batching: bool,
-    pub stats: RetryStats,
-    /// What has been added to `stats`, to which a caller may add its own retries.
-    counted: RetryStats,
 }
 
 impl Adapter {
     fn new(channels: Vec<Channel>, key: &Bearer, is_batching: bool) -> Adapter {
-        let client = connect::builder(channels, key)
-            .timeout(Duration::MAX)
-            .attempt_timeout(ATTEMPT_TIMEOUT)
-            .batching(is_batching)
-            // A retry would hide a bug from the tests.
-            .retry_if(|error| error.reason != "INTERNAL")
-            .build();
-        Adapter { client, is_batching, stats: RetryStats::default(), counted: RetryStats::default() }
+        let client = builder(channels, key).timeout(Duration::MAX).batching(is_batching).build();
+        Adapter { client, is_batching }
     }
 
     pub fn unary(channels: Vec<Channel>, key: &Bearer) -> Adapter {
@@ -52,49 +42,18 @@ impl Adapter {
 
     pub async fn call<R: Rpc>(&self, request: R) -> Result<Result<R::Response, Rejected>, GaveUp> {
         let result = self.client()?.call(request).await;
-        self.update_stats();
         result.map(Ok).or_else(|error| self.rejection(&error).map(Err))
     }
 
     pub async fn sell(&self, event: u64, key: Id, call: &Call) -> Result<Answer, GaveUp> {
-        let client = self.client()?;
-        let result = match unary::request(event, key, call) {
-            Request::PlaceHold(request) => {
-                (client.hold(request).await).map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &it.seats))
-            }
-            Request::ExtendHold(request) => {
-                (client.extend(request).await).map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &[]))
-            }
-            Request::ReleaseHold(request) => {
-                (client.release(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
-            }
-            Request::ConfirmHold(request) => {
-                (client.confirm(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
-            }
-            Request::CancelOrder(request) => {
-                (client.cancel(request).await).map(|it| done_answer(it.revision, it.log_index, 0, &it.seats))
-            }
-            _ => unreachable!("a `Call` is one of these requests"),
-        };
-        self.update_stats();
+        let result = send(self.client()?, unary::request(event, key, call)).await;
+        let result = result.map(|it| done_answer(it.revision, it.log_index, it.deadline_ms, &it.seats));
         result.or_else(|error| {
             Ok(Answer::Rejected {
                 revision: rejection::number(&error.metadata, "revision"),
                 why: self.rejection(&error)?,
             })
         })
-    }
-
-    fn update_stats(&self) {
-        let now = self.client.as_ref().map(Client::stats).unwrap_or_default();
-        let (stats, counted) = (&self.stats, &self.counted);
-        for (total, counted, now) in [
-            (&stats.retries, &counted.retries, now.retries),
-            (&stats.unknown, &counted.unknown, now.unknown),
-            (&stats.reconnects, &counted.reconnects, now.failovers),
-        ] {
-            total.fetch_add(now.saturating_sub(counted.fetch_max(now, Relaxed)), Relaxed);
-        }
     }
 
     fn rejection(&self, error: &Error) -> Result<Rejected, GaveUp> {
@@ -107,4 +66,24 @@ impl Adapter {
             FailureReason::from_str_name(&name).map_or_else(other, GaveUp::Failed)
         })
     }
+}
+
+/// Starts to build a client that does not retry internal errors, because that would hide a bug from the tests.
+pub fn builder(channels: Vec<Channel>, key: &Bearer) -> Builder {
+    connect::builder(channels, key).attempt_timeout(ATTEMPT_TIMEOUT).retry_if(|error| error.reason != "INTERNAL")
+}
+
+/// Sends a message that [`unary::request`] could have built, and returns the response in a session's form.
+pub async fn send(client: &Client, request: Request) -> Result<SessionDone, Error> {
+    let (revision, log_index, deadline_ms, seats) = match request {
+        Request::PlaceHold(it) => client.hold(it).await.map(|it| (it.revision, it.log_index, it.deadline_ms, it.seats)),
+        Request::ExtendHold(it) => {
+            client.extend(it).await.map(|it| (it.revision, it.log_index, it.deadline_ms, vec![]))
+        }
+        Request::ReleaseHold(it) => client.release(it).await.map(|it| (it.revision, it.log_index, 0, it.seats)),
+        Request::ConfirmHold(it) => client.confirm(it).await.map(|it| (it.revision, it.log_index, 0, it.seats)),
+        Request::CancelOrder(it) => client.cancel(it).await.map(|it| (it.revision, it.log_index, 0, it.seats)),
+        _ => unreachable!("a `Call` is one of these requests"),
+    }?;
+    Ok(SessionDone { revision, log_index, deadline_ms, seats, ..SessionDone::default() })
 }

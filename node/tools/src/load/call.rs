@@ -71,13 +71,6 @@ pub enum Call {
     },
 }
 
-impl Call {
-    /// The hold's ID is also its buyer's, so that no limit per buyer applies.
-    pub fn hold_for_new_buyer(hold: Id, line: Line) -> Call {
-        Call::PlaceHold { pass: String::new(), hold, buyer: hold, ttl_s: 0, lines: vec![line] }
-    }
-}
-
 /// `count` consecutive seats in one section, starting at `first`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Run {

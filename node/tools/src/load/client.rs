@@ -2,7 +2,6 @@
 //! node, no leader, overload, an unknown outcome) are retried with the same idempotency key.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use onsale_cluster::components::Net;
@@ -21,23 +20,6 @@ pub enum GaveUp {
     Failed(onsale_proto::channel::v1::FailureReason),
     #[error("{0}")]
     Status(String),
-}
-
-/// Counts the transient failures that a client has recovered from.
-#[derive(Debug, Default)]
-pub struct RetryStats {
-    /// Attempts beyond the first.
-    pub retries: AtomicU64,
-    /// Outcomes that were unknown at first.
-    pub unknown: AtomicU64,
-    /// Failures of a node that was healthy.
-    pub reconnects: AtomicU64,
-}
-
-impl RetryStats {
-    pub(super) fn count_retry(&self) {
-        self.retries.fetch_add(1, Ordering::Relaxed);
-    }
 }
 
 /// A partner's client. It is cheap to clone, and many buyers can use it at once.
@@ -60,9 +42,5 @@ impl Client {
     /// Calls until the outcome is certain or `limit` has passed.
     pub async fn call(&self, event: u64, key: Id, call: Call, limit: Duration) -> Result<Answer, GaveUp> {
         tokio::time::timeout(limit, self.0.sell(event, key, &call)).await.unwrap_or(Err(GaveUp::TimedOut))
-    }
-
-    pub fn retry_stats(&self) -> &RetryStats {
-        &self.0.stats
     }
 }

@@ -1,14 +1,16 @@
 //! Generates UUIDv7 IDs and idempotency keys from a seed and an injected wall clock.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_cluster::components::WallClock;
+use onsale_units::lock;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::time::Instant;
 
 use super::call::Id;
+use super::connect::MachineClock;
 
 /// Generates increasing IDs. The wall clock is read once and then advanced by monotonic time, so that a clock jump
 /// cannot produce keys that are rejected as expired or as from the future.
@@ -50,6 +52,29 @@ impl IdGenerator {
         id[..8].copy_from_slice(&high.to_be_bytes());
         id[8..].copy_from_slice(&low.to_be_bytes());
         id
+    }
+}
+
+/// A generator that buyers share, and that updates its timestamp for each ID.
+#[derive(Clone)]
+pub struct SharedIds(Arc<Mutex<IdGenerator>>);
+
+impl SharedIds {
+    pub fn new(seed: u64) -> SharedIds {
+        let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
+        IdGenerator::new(seed, &wall).into()
+    }
+
+    pub fn next_id(&self) -> Id {
+        let mut generator = lock(&self.0);
+        generator.tick(Instant::now());
+        generator.next_id()
+    }
+}
+
+impl From<IdGenerator> for SharedIds {
+    fn from(generator: IdGenerator) -> SharedIds {
+        SharedIds(Arc::new(Mutex::new(generator)))
     }
 }
 

@@ -7,7 +7,7 @@ use onsale_proto::channel::v1 as pb;
 
 use super::adapter::Adapter;
 use super::call::{Id, Rejected};
-use super::client::{GaveUp, RetryStats};
+use super::client::GaveUp;
 use super::connect::{self, Bearer};
 use super::unary::bytes;
 
@@ -17,10 +17,6 @@ impl Payments {
     pub fn new(net: &Arc<dyn Net>, nodes: &[String], key: &Bearer) -> Result<Payments, tonic::transport::Error> {
         let channels = connect::channels(net, nodes)?;
         Ok(Payments(Adapter::unary(channels, key)))
-    }
-
-    pub fn retry_stats(&self) -> &RetryStats {
-        &self.0.stats
     }
 
     /// Starts the payment for a hold. Repeating `key` returns the same payment.
@@ -41,7 +37,7 @@ impl Payments {
     }
 }
 
-pub(super) fn start_request(event_id: u64, key: &Id, hold: &Id, order: &Id) -> pb::StartPaymentRequest {
+pub(crate) fn start_request(event_id: u64, key: &Id, hold: &Id, order: &Id) -> pb::StartPaymentRequest {
     let [idempotency_key, hold_id, order_id] = [key, hold, order].map(bytes);
     pb::StartPaymentRequest { event_id, idempotency_key, hold_id, order_id, ..Default::default() }
 }

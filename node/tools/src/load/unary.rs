@@ -153,7 +153,7 @@ pub fn request(event_id: u64, key: Id, call: &Call) -> Request {
     }
 }
 
-pub(super) fn bytes(id: &Id) -> Bytes {
+pub(crate) fn bytes(id: &Id) -> Bytes {
     Bytes::copy_from_slice(id)
 }
 

@@ -7,7 +7,7 @@ use onsale_proto::channel::v1 as pb;
 
 use super::adapter::Adapter;
 use super::call::{Id, Rejected};
-use super::client::{GaveUp, RetryStats};
+use super::client::GaveUp;
 use super::connect::{self, Bearer};
 use super::unary::{RETRY_DELAY, bytes};
 
@@ -34,10 +34,6 @@ impl WaitingRoomClient {
         Ok(WaitingRoomClient(Adapter::unary(channels, &key)))
     }
 
-    pub fn retry_stats(&self) -> &RetryStats {
-        &self.0.stats
-    }
-
     /// Adds visitors, each with a party size. Temporary refusals are retried, and a permanent one is an error.
     pub async fn join(&self, event_id: u64, visitors: &[(Id, u8)], class: u32) -> Result<(), GaveUp> {
         let mut pending: Vec<(Id, u8)> = visitors.to_vec();
@@ -59,7 +55,6 @@ impl WaitingRoomClient {
             let retries = reply.refused.iter().map(|refusal| refusal.at as usize);
             pending = retries.filter_map(|at| batch.get(at).copied()).collect();
             if !pending.is_empty() {
-                self.retry_stats().count_retry();
                 tokio::time::sleep(RETRY_DELAY).await;
             }
             pending.extend(rest);

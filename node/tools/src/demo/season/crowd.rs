@@ -8,23 +8,23 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use anyhow::ensure;
-use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::hold_line::Line;
+use anyhow::{Context as _, ensure};
+use onsale_proto::channel::v1::{Payment, PaymentState, RejectionReason};
 use onsale_units::lock;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
-use super::shop::Shop;
+use super::shop::SeasonShop;
 use crate::audit::ConfirmedOrder;
+use crate::buyer::{Buyer, Failure, Held, Outcome, Submits};
 use crate::demo::HOLD_TTL_S;
 use crate::demo::ledger::BuyerRecord;
 use crate::demo::queue::Admitted;
-use crate::load::Run;
 use crate::load::call::Id;
-use crate::load::unary::runs;
+use crate::load::keys::SharedIds;
+use crate::load::{Line, Run};
 use crate::local::{api, provider};
 
 /// The number of buyers that the shop serves at once, not counting those on the provider's page.
@@ -55,7 +55,8 @@ pub struct Tally {
 
 pub struct Crowd {
     pub record: BuyerRecord,
-    pub shop: Shop,
+    pub shop: SeasonShop,
+    ids: SharedIds,
     seats: Vec<Seat>,
     permits: Semaphore,
     /// The seats that buyers hold at present.
@@ -86,10 +87,11 @@ fn seats_of(runs: &[Run]) -> impl Iterator<Item = Seat> {
 }
 
 impl Crowd {
-    pub fn new(shop: Shop, seats: Vec<Seat>) -> Crowd {
+    pub fn new(shop: SeasonShop, seats: Vec<Seat>, seed: u64) -> Crowd {
         Crowd {
             record: BuyerRecord::default(),
             shop,
+            ids: SharedIds::new(seed),
             seats,
             permits: Semaphore::new(CONCURRENCY),
             paying: Mutex::default(),
@@ -127,6 +129,8 @@ impl Crowd {
             3 => Behaviour::SubmitsTwice,
             _ => Behaviour::Normal,
         };
+        let mut buyer = Buyer::new(self.shop.clone(), self.ids.clone()).admitted(visitor.visitor, visitor.pass.text);
+        let quantity = u16::from(party_size(&visitor.visitor));
         loop {
             sleep(PAUSE.mul_f64(rng.random_range(0.5..1.5))).await;
             let permit = self.permits.acquire().await?;
@@ -134,27 +138,27 @@ impl Crowd {
                 return Ok(());
             }
             let is_open = self.sold() < self.stop_at.load(Ordering::Relaxed);
-            let choice = is_open.then(|| self.choose_seats(party_size(&visitor.visitor).into(), &mut rng));
+            let choice = is_open.then(|| self.choose_seats(quantity, &mut rng));
             let Some(line) = choice.flatten() else {
                 continue;
             };
             let ttl_s = if behaviour == Behaviour::WalksAway { WALK_AWAY_TTL_S } else { HOLD_TTL_S };
-            let (hold, start) = (self.shop.id(), Instant::now());
-            let held = match self.shop.hold(hold, &visitor, line, ttl_s).await? {
+            let start = Instant::now();
+            let held = match buyer.hold(self.shop.events[0], vec![line], ttl_s).await {
                 Ok(held) => held,
-                Err(reason) if reason == pb::RejectionReason::PassExpired as u16 => return Ok(()),
-                Err(reason) if reason == pb::RejectionReason::HoldExpired as u16 => {
+                Err(Failure::Rejected(RejectionReason::PassExpired)) => return Ok(()),
+                Err(Failure::Rejected(RejectionReason::HoldExpired)) => {
                     // A short hold may end before a slow machine has answered.
                     behaviour = Behaviour::Normal;
                     continue;
                 }
-                Err(_) => continue,
+                Err(Failure::Rejected(_)) => continue,
+                Err(failure) => return Err(failure.into()),
             };
             self.record.stats().record_hold(start.elapsed(), Instant::now());
-            let seats = runs(&held.seats);
-            self.paying().extend(seats_of(&seats));
-            let has_ticket = self.buy(hold, &held, behaviour, permit, &mut rng).await?;
-            seats_of(&seats).for_each(|seat| _ = self.paying().remove(&seat));
+            self.paying().extend(seats_of(&held.seats));
+            let has_ticket = self.buy(&mut buyer, &held, behaviour, permit, &mut rng).await?;
+            seats_of(&held.seats).for_each(|seat| _ = self.paying().remove(&seat));
             if has_ticket {
                 return Ok(());
             }
@@ -168,7 +172,7 @@ impl Crowd {
     }
 
     /// Requests either the best available seats or specific unsold ones. Returns `None` if all are sold or held.
-    fn choose_seats(&self, quantity: u32, rng: &mut StdRng) -> Option<Line> {
+    fn choose_seats(&self, quantity: u16, rng: &mut StdRng) -> Option<Line> {
         let mut taken = self.paying().clone();
         let stats = self.record.stats();
         taken.extend(stats.orders.iter().flat_map(|it| seats_of(&it.seats)));
@@ -179,125 +183,90 @@ impl Crowd {
         }
         // Once only a fifth of the seats remain, always pick specific ones, because few are still adjacent.
         if available.len() > self.seats.len() / 5 && rng.random_bool(0.5) {
-            return Some(Line::BestAvailable(pb::BestAvailable { quantity, ..Default::default() }));
+            return Some(Line::best(quantity));
         }
         let chosen = available[rng.random_range(0..available.len())..].iter();
-        let seats = chosen
-            .take(quantity as usize)
-            .map(|(section, seat)| pb::SeatRef { section: u32::from(*section), seat: *seat });
-        let seats = seats.collect();
-        Some(Line::Seats(pb::ChosenSeats { seats, ..Default::default() }))
+        Some(Line::Seats(chosen.take(quantity.into()).map(|seat| **seat).collect()))
     }
 
     /// Pays for a hold or abandons it. Returns whether the buyer ends up with a season ticket.
     async fn buy(
         &self,
-        hold: Id,
-        held: &pb::HoldSeasonResponse,
+        buyer: &mut Buyer<SeasonShop>,
+        held: &Held,
         behaviour: Behaviour,
         permit: SemaphorePermit<'_>,
         rng: &mut StdRng,
     ) -> anyhow::Result<bool> {
-        let shop = &self.shop;
         if behaviour == Behaviour::WalksAway {
             drop(permit);
             self.tally().walked_away += 1;
             sleep(Duration::from_secs(WALK_AWAY_TTL_S.into())).await;
             return Ok(false);
         }
-        let order = shop.id();
-        let event = shop.events[rng.random_range(0..shop.events.len())];
+        let (order, total) = (buyer.new_id(), buyer.shop.quote.total);
+        let submits = if behaviour == Behaviour::SubmitsTwice { Submits::Twice } else { Submits::Once };
+        let event = self.shop.events[rng.random_range(0..self.shop.events.len())];
         let maybe_lose_hold = async {
             if behaviour == Behaviour::LosesAHold {
-                let _released = shop.release_in(event, hold).await?;
+                let mut in_one_event = Buyer::new(self.shop.single.clone(), self.ids.clone());
+                unless_rejected(in_one_event.release(&Held { event, ..held.clone() }).await)?;
             }
             anyhow::Ok(())
         };
         let is_bought = if rng.random_bool(SHOP_PAYMENT_SHARE) {
             maybe_lose_hold.await?;
-            self.pay_the_shop(hold, held, order, behaviour).await?
+            let bought = unless_rejected(buyer.confirm(held, order, submits).await)?;
+            ensure!(bought.iter().all(|it| it.seats == held.seats), "the seats sold differ from the seats held");
+            bought.is_some()
+        } else if let Some(payment) = unless_rejected(buyer.start_payment(held, order, submits).await)? {
+            ensure!(payment.amount == total, "the payment amount is {}, expected {total}", payment.amount);
+            // The buyer leaves for the provider's page. After that, the shop only polls the payment.
+            drop(permit);
+            maybe_lose_hold.await?;
+            if !payment.url.is_empty() {
+                api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
+            }
+            self.shop.single.await_payment(held.event, order, is_over).await?
         } else {
-            let leave_shop = async {
-                drop(permit);
-                maybe_lose_hold.await
-            };
-            self.pay_the_provider(held, order, behaviour, leave_shop).await?
+            false
         };
-        self.tally().submitted_twice += u64::from(behaviour == Behaviour::SubmitsTwice);
+        self.tally().submitted_twice += u64::from(submits == Submits::Twice);
         if !is_bought {
             self.tally().refused.insert(order);
-            let _released = shop.release(hold).await?;
+            unless_rejected(buyer.release(held).await)?;
             return Ok(false);
         }
         ensure!(behaviour != Behaviour::LosesAHold, "a season ticket was sold without one of its holds");
         if behaviour == Behaviour::Cancels {
-            self.cancel(order).await?;
+            self.keep_void_codes(order).await?;
+            buyer.cancel(held.event, order).await.context("a cancellation failed")?;
+            self.tally().cancelled.insert(order);
             return Ok(false);
         }
-        let seats = runs(&held.seats);
-        self.tally().totals.insert(order, held.total);
-        self.record.stats().record_order(ConfirmedOrder { order, seats }, Instant::now());
+        self.tally().totals.insert(order, total);
+        self.record.stats().record_order(ConfirmedOrder { order, seats: held.seats.clone() }, Instant::now());
         Ok(true)
     }
 
-    async fn pay_the_shop(
-        &self,
-        hold: Id,
-        held: &pb::HoldSeasonResponse,
-        order: Id,
-        behaviour: Behaviour,
-    ) -> anyhow::Result<bool> {
-        let bought = self.shop.confirm(hold, order).await?;
-        if behaviour == Behaviour::SubmitsTwice {
-            let second = self.shop.confirm(hold, order).await?;
-            ensure!(second == bought, "one idempotency key got two different responses: {bought:?}, {second:?}");
-        }
-        let seats_differ = bought.as_ref().is_ok_and(|bought| bought.seats != held.seats);
-        ensure!(!seats_differ, "the seats sold differ from the seats held");
-        Ok(bought.is_ok())
-    }
-
-    /// Runs `meanwhile` while the buyer is on the provider's page. After that, the shop only polls the payment.
-    async fn pay_the_provider(
-        &self,
-        held: &pb::HoldSeasonResponse,
-        order: Id,
-        behaviour: Behaviour,
-        meanwhile: impl Future<Output = anyhow::Result<()>>,
-    ) -> anyhow::Result<bool> {
-        let Ok(payment) = self.shop.start_payment(held, order).await? else {
-            return Ok(false);
-        };
-        ensure!(payment.amount == held.total, "the payment amount is {}, expected {}", payment.amount, held.total);
-        if behaviour == Behaviour::SubmitsTwice {
-            let second = self.shop.start_payment(held, order).await?;
-            let is_same = second.as_ref().is_ok_and(|it| it.started_at_ms == payment.started_at_ms);
-            ensure!(is_same, "one idempotency key started two payments: {payment:?}, {second:?}");
-        }
-        meanwhile.await?;
-        if !payment.url.is_empty() {
-            api::run_blocking(move || provider::pay_on_page(&payment.url)).await?;
-        }
-        loop {
-            sleep(PAUSE).await;
-            match self.shop.payment(order).await?.state() {
-                pb::PaymentState::Paid => return Ok(true),
-                pb::PaymentState::Over => return Ok(false),
-                _ => {}
-            }
-        }
-    }
-
-    /// Cancels a season ticket, and keeps its codes to check that the gates reject them.
-    async fn cancel(&self, order: Id) -> anyhow::Result<()> {
+    /// Keeps the codes of a season ticket that is about to be cancelled, to check that the gates reject them.
+    async fn keep_void_codes(&self, order: Id) -> anyhow::Result<()> {
         for event in &self.shop.events {
             let codes = self.shop.codes(*event, order).await?;
-            let mut tally = self.tally();
-            tally.void_codes.entry(*event).or_default().extend(codes);
+            self.tally().void_codes.entry(*event).or_default().extend(codes);
         }
-        let cancelled = self.shop.cancel(order).await?;
-        ensure!(cancelled.is_ok(), "a cancellation was rejected: {cancelled:?}");
-        self.tally().cancelled.insert(order);
         Ok(())
     }
+}
+
+/// Returns `None` for a rejection. Any other failure aborts the demo.
+fn unless_rejected<T>(outcome: Outcome<T>) -> anyhow::Result<Option<T>> {
+    match outcome {
+        Err(Failure::Rejected(_)) => Ok(None),
+        outcome => Ok(Some(outcome?)),
+    }
+}
+
+fn is_over(payment: &Payment) -> bool {
+    payment.state() == PaymentState::Over
 }

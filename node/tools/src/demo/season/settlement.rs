@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::crowd::Crowd;
-use super::shop::COLLECTED;
 use super::{STEP, TIMEOUT};
 use crate::audit::{Replica, StoredOrder, read_replicas};
+use crate::buyer::COLLECTED;
 use crate::demo::after_sale::{self, AfterSale, TicketCode};
 use crate::demo::{HOLD_TTL_S, scenario, takings};
 use crate::load::call::Id;
