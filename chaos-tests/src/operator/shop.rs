@@ -5,13 +5,13 @@
 //! is fatal, and an inner one causes another attempt.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
-use onsale_cluster::components::{Net, WallClock};
+use onsale_cluster::components::Net;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::account_service_client::AccountServiceClient;
 use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
@@ -21,8 +21,8 @@ use onsale_proto::channel::v1::season_service_client::SeasonServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use onsale_proto::channel::v1::webhook_service_client::WebhookServiceClient;
-use onsale_tools::load::connect::{Bearer, MachineClock, Tcp, connect_lazily};
-use onsale_tools::load::keys::IdGenerator;
+use onsale_tools::load::connect::{Bearer, Tcp, connect_lazily};
+use onsale_tools::load::keys::SharedIds;
 use onsale_tools::load::unary::{self, Verdict};
 use onsale_tools::load::{Line, venue};
 use onsale_tools::local::api::{Api, NewEvent};
@@ -61,7 +61,7 @@ pub struct Shop {
     network: Arc<Network>,
     nodes: BTreeMap<u64, Node>,
     counter: AtomicUsize,
-    keys: Mutex<IdGenerator>,
+    ids: SharedIds,
     runtime: tokio::runtime::Runtime,
 }
 
@@ -92,7 +92,7 @@ impl Shop {
         }
         let key = Bearer::new(&api.create_partner("Shop")?.key)?;
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        let (net, clock): (Arc<dyn Net>, Arc<dyn WallClock>) = (Arc::new(Tcp), Arc::new(MachineClock));
+        let net: Arc<dyn Net> = Arc::new(Tcp);
         let nodes = MACHINES.map(|node| {
             let _entered = runtime.enter();
             let channel = connect_lazily(&net, &network.partner_address(node))?;
@@ -104,15 +104,13 @@ impl Shop {
             is_cut_off: AtomicBool::new(false),
             network,
             counter: AtomicUsize::new(0),
-            keys: Mutex::new(IdGenerator::new(0, &clock)),
+            ids: SharedIds::new(0),
             runtime,
         })
     }
 
     pub(crate) fn new_id(&self) -> u128 {
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
-        keys.tick(tokio::time::Instant::now());
-        u128::from_be_bytes(keys.next_id())
+        u128::from_be_bytes(self.ids.next_id())
     }
 
     fn new_key(&self) -> Bytes {

@@ -9,10 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use onsale_cluster::components::WallClock;
+use onsale_tools::buyer::{Buyer, Outcome, Submits};
 use onsale_tools::load::Line;
-use onsale_tools::load::connect::MachineClock;
-use onsale_tools::load::keys::IdGenerator;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -22,11 +20,10 @@ use super::fault::Kind;
 use super::harness::{Harness, RunResult};
 use super::scenario::Options;
 use super::shop::ShopContext;
-use super::shop::buyer::SEATED;
-use super::shop::call::{FinalOutcome, RetryPolicy, WriteRequest};
+use super::shop::buyer::{SEATED, unique_ids};
+use super::shop::call::{RecordingShop, RetryPolicy};
 use super::summary::Report;
 use super::{BoxError, box_error};
-use crate::history::record::{Call, Id};
 
 const INTERVAL: Duration = Duration::from_millis(10);
 const HOLD_S: u32 = 3;
@@ -109,56 +106,30 @@ fn lose_leader(harness: &mut Harness, kind: Kind) -> Result<Duration, BoxError> 
 
 /// Starts a purchase on every tick until the run ends, and then waits for the outstanding ones.
 async fn run_purchases(context: Arc<ShopContext>, sale: u64, seed: u64, closing: Arc<AtomicBool>) {
-    let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
-    let mut keys = IdGenerator::new(rand::make_rng::<StdRng>().random(), &wall);
+    let ids = unique_ids();
     let mut rng = StdRng::seed_from_u64(seed);
     let mut ticker = tokio::time::interval(INTERVAL);
     let mut writes = tokio::task::JoinSet::new();
     let mut number = 0;
     while !context.is_closing() && !closing.load(Ordering::Relaxed) {
         ticker.tick().await;
-        keys.tick(tokio::time::Instant::now());
         number += 1;
-        let ids = [(); 4].map(|()| u128::from_be_bytes(keys.next_id()));
-        let purchase = Purchase { sale, number, ids };
-        let (context, rng) = (Arc::clone(&context), StdRng::seed_from_u64(rng.random()));
-        writes.spawn(async move { purchase.run(&context, rng).await });
+        let shop = RecordingShop::new(&context, number, RETRIES, rng.random());
+        writes.spawn(purchase(Buyer::new(shop, ids.clone()), sale, number));
         while writes.try_join_next().is_some() {}
     }
     while writes.join_next().await.is_some() {}
 }
 
-struct Purchase {
-    sale: u64,
-    number: u32,
-    /// The hold ID, the order ID, and the idempotency keys of the confirmation and the cancellation.
-    ids: [u128; 4],
-}
-
-impl Purchase {
-    async fn run(&self, context: &ShopContext, mut rng: StdRng) {
-        let [hold, order, pay, cancel] = self.ids;
-        let (hold_id, order_id) = (Id(hold), Id(order));
-        let place = WriteRequest {
-            lines: vec![Line::best_in(SEATED, 1)],
-            ttl_s: HOLD_S,
-            ..self.request(hold, Call::Place { hold: hold_id })
-        };
-        let placed = context.execute(&mut rng, &place, RETRIES).await;
-        if !self.number.is_multiple_of(PAY_EVERY) || !matches!(placed, FinalOutcome::Done(_)) {
-            return;
+/// A failure ends the purchase. It is in the history, which is checked later.
+async fn purchase(mut buyer: Buyer<RecordingShop>, sale: u64, number: u32) -> Outcome<()> {
+    let held = buyer.hold(sale, vec![Line::best_in(SEATED, 1)], HOLD_S).await?;
+    if number.is_multiple_of(PAY_EVERY) {
+        let order = buyer.new_id();
+        buyer.confirm(&held, order, Submits::Once).await?;
+        if !number.is_multiple_of(PAY_EVERY * KEEP_EVERY) {
+            buyer.cancel(sale, order).await?;
         }
-        let confirm = Call::Confirm { hold: hold_id, order: order_id };
-        let confirm = self.request(pay, confirm);
-        let paid = context.execute(&mut rng, &confirm, RETRIES).await;
-        if self.number.is_multiple_of(PAY_EVERY * KEEP_EVERY) || !matches!(paid, FinalOutcome::Done(_)) {
-            return;
-        }
-        let cancel = self.request(cancel, Call::Cancel { order: order_id });
-        context.execute(&mut rng, &cancel, RETRIES).await;
     }
-
-    fn request(&self, key: u128, call: Call) -> WriteRequest {
-        WriteRequest { sale: self.sale, client: self.number, key, call, lines: Vec::new(), seats: None, ttl_s: 0 }
-    }
+    Ok(())
 }

@@ -60,7 +60,7 @@ impl Shop {
         let shop = Shop { context, runtime: Some(runtime), buyers: Mutex::default() };
         for number in 0..buyers {
             let context = Arc::clone(&shop.context);
-            shop.spawn(async move { buyer::buy(&context, number, seed).await });
+            shop.spawn(buyer::buy(context, number, seed));
         }
         Ok(shop)
     }

@@ -1,8 +1,9 @@
-//! Sends a buyer's request, retries it as necessary, and records each attempt with its outcome.
+//! The buyers' shop: sends a request, retries it as necessary, and records each attempt with its outcome.
 //!
 //! The records are for the history checker. In them, `asked` is the seats that a hold requested, `Seen` is the result
 //! of a read, and a `Run` is a section, a first seat and a number of seats.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -10,9 +11,10 @@ use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_tools::audit::OrderView;
+use onsale_tools::buyer::{self, Shop};
 use onsale_tools::load::{self, Line, unary};
-use rand::RngExt as _;
 use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
 use tonic::Status;
 use tonic_types::StatusExt as _;
 
@@ -20,29 +22,21 @@ use super::ShopContext;
 use crate::history::record::{Call, Done, Id, Op, Outcome, Reason, Rejected, Run, SeatView};
 use crate::response::{self, Failure, classify, reason};
 
-/// A write to a sale. All its attempts use the same idempotency key.
-#[derive(Clone, Debug)]
-pub(crate) struct WriteRequest {
-    pub sale: u64,
-    pub client: u32,
-    pub key: u128,
-    pub call: Call,
-    /// The lines of a new hold. Empty for other calls.
-    pub lines: Vec<Line>,
-    /// The seats, if the caller knows them: either its own choice, or those of the existing hold.
-    pub seats: Option<Vec<Run>>,
-    pub ttl_s: u32,
+/// The shop of one buyer.
+pub(crate) struct RecordingShop {
+    context: Arc<ShopContext>,
+    client: u32,
+    policy: RetryPolicy,
+    rng: StdRng,
+    /// The seats of the last successful call. The response to an extension does not repeat those of its hold.
+    last_seats: Vec<Run>,
 }
 
-/// The outcome of a request after all its attempts.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum FinalOutcome {
-    Done(Done),
-    Rejected(Reason),
-    /// The request certainly had no effect.
-    Failed,
-    /// The request may have taken effect, or may still do so.
-    Unknown,
+/// A write to a sale. All its attempts use the same idempotency key.
+struct WriteRequest {
+    sale: u64,
+    key: load::call::Id,
+    call: load::Call,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -65,63 +59,63 @@ const UNRECORDED_REJECTIONS: [&str; 6] =
 /// The minimum time before a gateway resends a call by itself.
 const RESEND_DELAY: Duration = Duration::from_millis(20);
 
-impl ShopContext {
+impl Shop for RecordingShop {
     /// Tries the nodes in turn until the outcome is certain, or further retries are useless or too late.
-    pub(crate) async fn execute(&self, rng: &mut StdRng, write: &WriteRequest, policy: RetryPolicy) -> FinalOutcome {
-        let first = rng.random_range(0..self.connections.count());
+    async fn send(&mut self, sale: u64, key: load::call::Id, call: load::Call) -> buyer::Outcome<Vec<load::Run>> {
+        let write = WriteRequest { sale, key, call };
+        let first = self.rng.random_range(0..self.context.connections.count());
         let mut uncertain = false;
-        let mut result = FinalOutcome::Failed;
         for attempt in 1_u32.. {
             if attempt > 1 {
-                let pause_ms = rng.random_range(5..=policy.pause_max.as_millis() as u64);
+                let pause_ms = self.rng.random_range(5..=self.policy.pause_max.as_millis() as u64);
                 tokio::time::sleep(Duration::from_millis(pause_ms)).await;
             }
-            let is_retry = uncertain || attempt > 1;
-            let index = first + attempt as usize - 1;
-            let (outcome, is_final) = self.attempt(index, write, policy.timeout, is_retry, uncertain).await;
-            self.record_attempts(attempt);
+            let (index, is_retry) = (first + attempt as usize - 1, attempt > 1);
+            let (outcome, is_final) = self.attempt(index, &write, is_retry, uncertain).await;
+            self.context.record_attempts(attempt);
             match outcome {
-                Outcome::Unknown if is_final => return FinalOutcome::Unknown,
-                Outcome::Done(done) => return FinalOutcome::Done(done),
-                Outcome::Rejected(rejected) => return FinalOutcome::Rejected(rejected.reason),
-                Outcome::Unknown => {
-                    uncertain = true;
-                    result = FinalOutcome::Unknown;
+                Outcome::Done(done) => {
+                    self.last_seats = done.runs;
+                    let runs = self.last_seats.iter();
+                    return Ok(runs.map(|&Run(section, first, count)| load::Run { section, count, first }).collect());
                 }
-                Outcome::Failed | Outcome::Seen(_) if uncertain => result = FinalOutcome::Unknown,
-                Outcome::Failed | Outcome::Seen(_) => result = FinalOutcome::Failed,
+                Outcome::Rejected(it) => return Err(buyer::Failure::NotApplied(format!("{:?}", it.reason))),
+                Outcome::Unknown => uncertain = true,
+                Outcome::Failed | Outcome::Seen(_) => {}
             }
-            if !self.may_retry() {
+            if is_final || !self.context.may_retry() {
                 break;
             }
         }
-        result
+        let error = self.context.recorder.last_error();
+        Err(if uncertain { buyer::Failure::Unknown(error) } else { buyer::Failure::NotApplied(error) })
+    }
+}
+
+impl RecordingShop {
+    pub(crate) fn new(context: &Arc<ShopContext>, client: u32, policy: RetryPolicy, seed: u64) -> RecordingShop {
+        let (context, rng) = (Arc::clone(context), StdRng::seed_from_u64(seed));
+        RecordingShop { context, client, policy, rng, last_seats: Vec::new() }
     }
 
     /// Makes and records one attempt. Returns its outcome, and `true` if the outcome is unknown but retrying cannot
     /// resolve it. `uncertain` means that an earlier attempt may still take effect.
-    async fn attempt(
-        &self,
-        index: usize,
-        write: &WriteRequest,
-        timeout: Duration,
-        is_retry: bool,
-        uncertain: bool,
-    ) -> (Outcome, bool) {
-        let had_faults = self.has_faults();
-        let invoke = self.recorder.now_ns();
+    async fn attempt(&self, index: usize, write: &WriteRequest, is_retry: bool, uncertain: bool) -> (Outcome, bool) {
+        let (context, timeout) = (&*self.context, self.policy.timeout);
+        let had_faults = context.has_faults();
+        let invoke = context.recorder.now_ns();
         let started = Instant::now();
-        let call = tokio::time::timeout(timeout + GRACE, self.send(index, write, timeout));
+        let call = tokio::time::timeout(timeout + GRACE, self.send_once(index, write));
         let result = call.await;
         let result = result.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
         // The log index identifies the entry that executed the call only if the call cannot have been sent twice.
-        let sent_once = !is_retry && !had_faults && !self.has_faults() && started.elapsed() < RESEND_DELAY;
+        let sent_once = !is_retry && !had_faults && !context.has_faults() && started.elapsed() < RESEND_DELAY;
         let mut is_final = false;
         let mut outcome = match result {
             Ok(done) => Outcome::Done(done),
             Err(status) => {
-                let node = index % self.connections.count() + 1;
-                self.recorder.set_last_error(format!("node {node}: {status}"));
+                let node = index % context.connections.count() + 1;
+                context.recorder.set_last_error(format!("node {node}: {status}"));
                 let name = reason(&status).unwrap_or_default();
                 // This rejection is not stored, so an earlier attempt may still have a different outcome.
                 is_final = uncertain && UNRECORDED_REJECTIONS.contains(&name.as_str());
@@ -142,64 +136,45 @@ impl ShopContext {
             }
         }
         let is_answered = !matches!(outcome, Outcome::Unknown);
-        self.recorder.record(Op {
+        let (asked, ttl_ms) = match &write.call {
+            load::Call::PlaceHold { lines, ttl_s, .. } => (chosen_seats(lines), Some(u64::from(*ttl_s) * 1000)),
+            _ => (None, None),
+        };
+        context.recorder.record(Op {
             sale: write.sale,
-            client: write.client,
-            key: Id(write.key),
-            call: write.call,
-            asked: match write.call {
-                Call::Place { .. } => write.seats.clone(),
-                _ => None,
-            },
-            ttl_ms: match write.call {
-                Call::Place { .. } => Some(u64::from(write.ttl_s) * 1000),
-                _ => None,
-            },
+            client: self.client,
+            key: id(write.key),
+            call: recorded(&write.call),
+            asked,
+            ttl_ms,
             invoke,
-            returned: is_answered.then(|| self.recorder.now_ns()),
+            returned: is_answered.then(|| context.recorder.now_ns()),
             outcome: outcome.clone(),
         });
         (outcome, is_final)
     }
 
-    async fn send(&self, index: usize, write: &WriteRequest, timeout: Duration) -> Result<Done, Status> {
-        let (bytes, ttl_s) = (|id: Id| id.0.to_be_bytes(), write.ttl_s);
-        let key = write.key.to_be_bytes();
-        let call = match write.call {
-            Call::Place { hold } => load::Call::PlaceHold {
-                pass: String::new(),
-                hold: bytes(hold),
-                buyer: key,
-                ttl_s,
-                lines: write.lines.clone(),
-            },
-            Call::Extend { hold } => load::Call::ExtendHold { hold: bytes(hold), ttl_s },
-            Call::Release { hold } => load::Call::ReleaseHold { hold: bytes(hold) },
-            Call::Confirm { hold, order } => {
-                load::Call::ConfirmHold { hold: bytes(hold), order: bytes(order), payment: "paid".into() }
-            }
-            Call::Cancel { order } => load::Call::CancelOrder { order: bytes(order) },
-            Call::Block | Call::Unblock | Call::Govern | Call::Read { .. } => {
-                return Err(Status::internal("buyers do not make this call"));
-            }
-        };
-        let request = self.connections.request(unary::request(write.sale, key, &call), timeout);
-        let reply = unary::send_message(SalesServiceClient::new(self.connections.get(index)), request).await?;
+    async fn send_once(&self, index: usize, write: &WriteRequest) -> Result<Done, Status> {
+        let connections = &self.context.connections;
+        let request = connections.request(unary::request(write.sale, write.key, &write.call), self.policy.timeout);
+        let reply = unary::send_message(SalesServiceClient::new(connections.get(index)), request).await?;
         Ok(Done {
             index: reply.log_index,
             revision: reply.revision,
             at_ms: match write.call {
-                Call::Place { .. } => reply.deadline_ms.checked_sub(u64::from(ttl_s) * 1000),
+                load::Call::PlaceHold { ttl_s, .. } => reply.deadline_ms.checked_sub(u64::from(ttl_s) * 1000),
                 _ => None,
             },
             deadline_ms: reply.deadline_ms,
             runs: match write.call {
-                Call::Extend { .. } => write.seats.clone().unwrap_or_default(),
+                load::Call::ExtendHold { .. } => self.last_seats.clone(),
                 _ => unary::runs(&reply.seats).iter().map(|run| Run(run.section, run.first, run.count)).collect(),
             },
         })
     }
+}
 
+impl ShopContext {
     /// Reads the state of all seats of a sale, and records the result.
     pub(crate) async fn read_seats(&self, index: usize, sale: u64, client: u32, stale: bool, timeout: Duration) {
         let body = pb::GetSeatsRequest { event_id: sale, linearizable: !stale };
@@ -237,6 +212,29 @@ impl ShopContext {
         let read = sales.get_order(self.connections.request(body, timeout));
         let read = tokio::time::timeout(timeout + GRACE, read).await;
         response::order(read.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer"))))
+    }
+}
+
+fn id(bytes: load::call::Id) -> Id {
+    Id(u128::from_be_bytes(bytes))
+}
+
+fn recorded(call: &load::Call) -> Call {
+    match *call {
+        load::Call::PlaceHold { hold, .. } => Call::Place { hold: id(hold) },
+        load::Call::ExtendHold { hold, .. } => Call::Extend { hold: id(hold) },
+        load::Call::ReleaseHold { hold } => Call::Release { hold: id(hold) },
+        load::Call::ConfirmHold { hold, order, .. } => Call::Confirm { hold: id(hold), order: id(order) },
+        load::Call::CancelOrder { order } => Call::Cancel { order: id(order) },
+    }
+}
+
+/// Returns the places of a hold that asks for one seat or for general admission.
+fn chosen_seats(lines: &[Line]) -> Option<Vec<Run>> {
+    match lines {
+        [Line::Seats(seats)] if seats.len() == 1 => Some(vec![Run(seats[0].0, seats[0].1, 1)]),
+        [Line::General { section, quantity }] => Some(vec![Run(*section, 0, *quantity)]),
+        _ => None,
     }
 }
 
