@@ -1,5 +1,7 @@
 //! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
 
+use std::sync::Arc;
+
 use onsale_admin::refusals::internal;
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
@@ -16,6 +18,7 @@ use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
 use onsale_engine::catalogue;
 use onsale_engine::catalogue::{InvalidField, Viewer};
+use onsale_engine::routing::Router;
 use onsale_log::v1::PutListing;
 use onsale_log::v1::map_change::Change;
 
@@ -42,9 +45,9 @@ impl EventAdmin {
         // A series' page must show the latest edits, so it bypasses the cache.
         let uncached = catalogue::Catalogue::default();
         let source = if request.series_id == 0 { &self.catalogue } else { &uncached };
-        let found = source.search(self.node.router().as_ref(), &request, Viewer::default(), |event| {
-            call.caller.can_access(&event.organiser)
-        });
+        let router = Arc::clone(self.node.router()) as Arc<dyn Router>;
+        let found =
+            source.search(&router, &request, Viewer::default(), |event| call.caller.can_access(&event.organiser));
         let found = found.await.map_err(|InvalidField(field, reason)| Problem::bad_request(reason.prefixed(field)))?;
         Ok(CataloguePage {
             events: found.events.into_iter().map(Into::into).collect(),

@@ -8,14 +8,12 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
 use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
-use onsale_auth::secret::random;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::forecast::price::{NoProposal, OneStepPricer, Pricer as _, PricingInputs, Proposal, Suggestion};
 use onsale_engine::forecast::{PredictionInterval, State};
-use onsale_engine::query::{Gathered, Query, Share};
-use onsale_engine::recommend::Purchases;
+use onsale_engine::query::Share;
+use onsale_engine::recommend::{Purchases, ReadPurchases};
 use onsale_prices::{Change, PriceList};
-use serde::{Deserialize, Serialize};
 
 use crate::EventAdmin;
 
@@ -27,16 +25,6 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::decide_prices);
     routes.add(EventAdmin::list_recommendations);
     routes.add_query(EventAdmin::read_purchases);
-}
-
-#[derive(Serialize, Deserialize)]
-struct ReadPurchases {
-    pseudonym_key: [u8; 32],
-}
-
-impl Query for ReadPurchases {
-    const NAME: &'static str = "events.read_purchases";
-    type Part = Purchases;
 }
 
 impl EventAdmin {
@@ -159,19 +147,8 @@ impl EventAdmin {
     }
 
     async fn read_purchases(&self, query: &ReadPurchases, share: &Share) -> Answer<Purchases> {
-        let read = Purchases::read(self.box_office.index()?, Some(share.ids()), &query.pseudonym_key).await;
+        let read = Purchases::read(self.box_office.index()?, share.ids(), &query.pseudonym_key).await;
         Ok(read.map_err(onsale_box_office::search::query_problem)?)
-    }
-
-    async fn gather_purchases(&self, caller: &Caller) -> Result<Purchases, Problem> {
-        let query = ReadPurchases { pseudonym_key: random().map_err(internal)? };
-        let Gathered { parts, missing } = self.node.queries().ask(query, self.node.visible_event_ids(caller)).await?;
-        if parts.is_empty() && !missing.is_empty() {
-            return Err(missing.to_problem());
-        }
-        let mut purchases = Purchases::merge(parts);
-        purchases.sales_missing += missing.events.len();
-        Ok(purchases)
     }
 
     async fn list_recommendations(
@@ -179,8 +156,9 @@ impl EventAdmin {
         call: &Call,
         ListRecommendations { event_id }: ListRecommendations,
     ) -> Answer<responses::RecommendationList> {
-        self.node.event_entry(event_id)?;
-        let purchases = Box::pin(self.gather_purchases(&call.caller));
+        // A model lasts for minutes, so those of two nodes would differ.
+        self.node.leading_replica(event_id)?;
+        let purchases = Box::pin(Purchases::gather(self.node.queries(), self.node.visible_event_ids(&call.caller)));
         let found = self.recommendations.of(call.caller.tenant(), event_id, usize::MAX, purchases).await?;
         let map = self.node.map();
         let visible = found.recommendations.iter().filter_map(|item| {

@@ -53,7 +53,7 @@ use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_customers::CustomerAdmin;
 use onsale_engine::catalogue::Catalogue;
 use onsale_engine::forecast::price::Proposals;
-use onsale_engine::recommend::{AlsoBought, Recommendations};
+use onsale_engine::recommend::Recommendations;
 use onsale_messages::MessageAdmin;
 use onsale_money::MoneyAdmin;
 use onsale_team::TeamAdmin;
@@ -78,8 +78,6 @@ pub struct EventAdmin {
     /// Price proposals that wait for a decision.
     proposals: Proposals,
     recommendations: Recommendations,
-    /// Partners get recommendations for as long as this exists.
-    _also_bought: Option<Arc<AlsoBought>>,
     catalogue: Catalogue,
     /// Limits concurrent visitor simulations.
     rehearsals: TenantSemaphore,
@@ -104,7 +102,6 @@ impl EventAdmin {
             plan_import_permits: Semaphore::new(1),
             proposals: Default::default(),
             recommendations: Default::default(),
-            _also_bought: node.parts.index.clone().map(|index| node.router().recommend_from(index)),
             catalogue: Default::default(),
             rehearsals: TenantSemaphore::new(rehearsal::CONCURRENCY),
         }

@@ -127,8 +127,7 @@ impl Catalogue {
                 && (shows_tests || !entry.test_mode)
                 && if by_id { !is_draft || may_sell() } else { !is_draft && may_sell() }
         };
-        let router = self.port.router().as_ref();
-        let result = self.events.search(router, request.get_ref(), viewer, is_shown).await;
+        let result = self.events.search(self.port.router(), request.get_ref(), viewer, is_shown).await;
         let to_status = |InvalidField(field, reason)| status::bad_field(field, reason.into_text());
         result.map_err(to_status)
     }

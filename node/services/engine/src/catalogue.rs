@@ -6,6 +6,7 @@ mod search;
 mod words;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
@@ -24,6 +25,7 @@ use self::search::Search;
 use self::words::Documents;
 use crate::archive::ArchiveSummary;
 use crate::performance::Performance;
+use crate::recommend::AlsoBought;
 use crate::routing::peer::{ReaderIdentity, event_at_peer};
 use crate::routing::{EventEntry, LeaderLocation, Router};
 use crate::summary::SaleSummary;
@@ -47,6 +49,7 @@ type Cache = BTreeMap<(SaleId, Option<ChannelId>), (Instant, Option<SaleSummary>
 pub struct Catalogue {
     cache: Mutex<Cache>,
     documents: Mutex<Documents>,
+    also_bought: Arc<AlsoBought>,
 }
 
 /// The caller and time of a search. The default is a member of staff.
@@ -61,7 +64,7 @@ impl Catalogue {
     /// Returns one page of the events that match the request and pass `is_visible`.
     pub async fn search(
         &self,
-        router: &dyn Router,
+        router: &Arc<dyn Router>,
         request: &SearchEventsRequest,
         viewer: Viewer,
         is_visible: impl Fn(&EventEntry) -> bool,
@@ -69,8 +72,9 @@ impl Catalogue {
         let mut search = Search::parse(request, viewer.now_ms)?;
         if request.bought_with_event_id != 0 {
             let event = SaleId(request.bought_with_event_id);
-            search.ranking = Some(also_bought(router, event, viewer).await.unwrap_or_default());
+            search.ranking = Some(self.bought_with(router, event, viewer).await.unwrap_or_default());
         }
+        let router = router.as_ref();
         let mut entries = search.candidates(router);
         let event_count = entries.len();
         tracing::debug!(target: LOG_TARGET, "searching {event_count} events");
@@ -125,6 +129,17 @@ impl Catalogue {
         Ok(response)
     }
 
+    /// Returns other events that this event's buyers bought. For a partner that is restricted to one organiser, only
+    /// that organiser's orders count.
+    async fn bought_with(&self, router: &Arc<dyn Router>, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
+        let (access, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
+        if !access.can_access(&organiser) {
+            return None;
+        }
+        let organiser = (access != OrganiserScope::default()).then_some(organiser);
+        Arc::clone(&self.also_bought).related_events(Arc::clone(router), event, organiser).await
+    }
+
     async fn summaries(
         &self,
         router: &dyn Router,
@@ -163,25 +178,6 @@ fn keep_one_per_series(hits: &mut Vec<Hit>) -> BTreeMap<SaleId, u32> {
     let counts: BTreeMap<_, _> = series.into_values().map(|(sale, _, count)| (sale, count)).collect();
     hits.retain(|(entry, _)| entry.series_id.is_none() || counts.contains_key(&entry.sale));
     counts
-}
-
-/// Returns other events that this event's buyers bought. For a partner that is restricted to one organiser, only that
-/// organiser's orders count.
-async fn also_bought(router: &dyn Router, event: SaleId, viewer: Viewer) -> Option<Vec<SaleId>> {
-    let (access, organiser) = (viewer.partner?.bound, router.event(event)?.organiser);
-    if !access.can_access(&organiser) {
-        return None;
-    }
-    // The scope is an organiser and its events. The default access is unrestricted, so it has neither.
-    let scope = if access == OrganiserScope::default() {
-        (String::new(), None)
-    } else {
-        let ids = router.timeline()?.all(Some(&organiser));
-        let all = ids.into_iter().filter_map(|id| router.event(id));
-        let own = all.filter(|entry| access.can_access(&entry.organiser));
-        (organiser, Some(own.map(|entry| entry.sale).collect()))
-    };
-    router.also_bought()?.related_events(event, scope).await
 }
 
 /// Reads the summary from the local replica, or from the leader if no local replica has caught up.

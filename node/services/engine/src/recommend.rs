@@ -1,4 +1,4 @@
-//! "Customers also bought" recommendations for operators and partners, learned from the orders in the index.
+//! "Customers also bought" recommendations for operators and partners, learned from the orders in the indexes.
 //!
 //! Buyers are pseudonymised with a key that is never stored or reused, and no result is based on only a few of them.
 
@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use onsale_api::problem::Problem;
 use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 use onsale_index::{Index, Kind, Query, QueryError, RowState};
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,8 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 pub(crate) use self::co_purchase::CoPurchases;
-pub use self::shared::AlsoBought;
+pub(crate) use self::shared::AlsoBought;
+use crate::query::{self, Gathered, Queries};
 
 const MODEL_TTL: Duration = Duration::from_secs(300);
 /// Recommendations are based on at most this many of the newest orders.
@@ -117,19 +119,43 @@ impl Recommendations {
 pub struct Purchases {
     /// The time, event ID and buyer's pseudonym of each order, oldest first.
     orders: VecDeque<(u64, u64, u64)>,
-    pub sales_missing: usize,
+    sales_missing: usize,
+}
+
+/// Reads a group's purchases from the index of one of its replicas.
+#[derive(Serialize, Deserialize)]
+pub struct ReadPurchases {
+    /// It is used for one training and never stored, so nobody can link a pseudonym to its buyer.
+    pub pseudonym_key: [u8; 32],
+}
+
+impl query::Query for ReadPurchases {
+    const NAME: &'static str = "events.read_purchases";
+    type Part = Purchases;
 }
 
 impl Purchases {
+    /// Collects the purchases of some events from their groups. Fails only if no group answers.
+    pub async fn gather(queries: Queries<'_>, events: Vec<SaleId>) -> Result<Purchases, Problem> {
+        let query = ReadPurchases { pseudonym_key: onsale_auth::secret::random().map_err(Problem::internal)? };
+        let Gathered { parts, missing } = queries.ask(query, events).await?;
+        if parts.is_empty() && !missing.is_empty() {
+            return Err(missing.to_problem());
+        }
+        let mut purchases = Purchases::merge(parts);
+        purchases.sales_missing += missing.events.len();
+        Ok(purchases)
+    }
+
     /// Reads the index page by page, so that other searches can run in between.
-    pub async fn read(index: &Index, among: Option<BTreeSet<SaleId>>, key: &[u8; 32]) -> Result<Purchases, QueryError> {
+    pub async fn read(index: &Index, among: BTreeSet<SaleId>, key: &[u8; 32]) -> Result<Purchases, QueryError> {
         let (mut token, mut all) = (None, Purchases::default());
         loop {
             let page = index
                 .search(Query {
                     kind: Kind::Orders,
                     states: vec![RowState::Paid],
-                    among: among.clone(),
+                    among: Some(among.clone()),
                     newest: Some(ORDERS_MAX),
                     limit: PAGE,
                     page_token: token,
@@ -149,7 +175,7 @@ impl Purchases {
     }
 
     /// Merges the purchases of several groups, which were read with the same key.
-    pub fn merge(parts: Vec<Purchases>) -> Purchases {
+    fn merge(parts: Vec<Purchases>) -> Purchases {
         let mut all = Purchases::default();
         for mut part in parts {
             all.orders.append(&mut part.orders);

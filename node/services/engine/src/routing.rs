@@ -19,7 +19,6 @@ pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
 use crate::privacy::MasterKeyFile;
 use crate::query_handlers::Handlers;
-use crate::recommend::AlsoBought;
 
 /// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq)]
@@ -86,10 +85,6 @@ pub trait Router: Send + Sync + 'static {
     }
     /// Returns the index of events by organiser and time, once the cluster has started.
     fn timeline(&self) -> Option<crate::timeline::View<'_>> {
-        None
-    }
-    /// Returns the node's recommendations, if it has an index.
-    fn also_bought(&self) -> Option<Arc<AlsoBought>> {
         None
     }
     /// Returns the cluster, once it has started.

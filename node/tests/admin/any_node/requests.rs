@@ -26,9 +26,6 @@ const NOT_COMPARED: [(&str, &[&str]); 4] = [
     ("It is a large file that is built into the program.", &["/v1/openapi.json"]),
 ];
 
-/// A node keeps its model for minutes, so this must not be read before the samples have placed their orders.
-const RECOMMENDATIONS: &str = "/v1/events/{event_id}/recommendations";
-
 /// Only a partner has a statement of its own.
 const OWN_STATEMENT: &str = "/v1/statement";
 
@@ -55,9 +52,7 @@ pub fn prepare(node: &mut TestNode, sold_event: u64) -> (Vec<Request>, Vec<Strin
         // The permission matrix makes a new event for each sample. One that has sold tickets shows more.
         let on_sold_event = operation.path.replace("{event_id}", &sold_event.to_string());
         let is_readable = || Request::as_operator(node, &on_sold_event).send_to_first(node).status < 300;
-        let suits = operation.path.contains("{event_id}")
-            && !on_sold_event.contains('{')
-            && (operation.path == RECOMMENDATIONS || is_readable());
+        let suits = operation.path.contains("{event_id}") && !on_sold_event.contains('{') && is_readable();
         let path = if suits { on_sold_event } else { sample_read(node, operation.path, policy) };
 
         let request = |path: &str| match operation.path {

@@ -20,7 +20,6 @@ use crate::clock::NodeClock;
 use crate::gateway::{Directory, PeerChannel, Route, boxed};
 use crate::privacy::MasterKeyFile;
 use crate::query_handlers::Handlers;
-use crate::recommend::AlsoBought;
 use crate::shops::Shops;
 use crate::timeline::{Timeline, View};
 
@@ -33,8 +32,6 @@ pub struct ClusterRouter {
     timeline: Timeline,
     cluster: OnceLock<Cluster>,
     clock: OnceLock<Arc<NodeClock>>,
-    /// Weak, so that the router does not keep the index open.
-    also_bought: OnceLock<Weak<AlsoBought>>,
     customers: OnceLock<Weak<dyn CustomerService>>,
     /// Set once the node takes part in the cluster, and so no longer has only a map from before its restart.
     has_joined: AtomicBool,
@@ -57,7 +54,6 @@ impl ClusterRouter {
             timeline: Timeline::default(),
             cluster: OnceLock::new(),
             clock: OnceLock::new(),
-            also_bought: OnceLock::new(),
             customers: OnceLock::new(),
             has_joined: AtomicBool::new(false),
         }
@@ -65,13 +61,6 @@ impl ClusterRouter {
 
     pub fn with_master_key(self, master: Arc<MasterKeyFile>) -> ClusterRouter {
         ClusterRouter { master, ..self }
-    }
-
-    /// Gives partners recommendations from this index, for as long as the caller keeps the result.
-    pub fn recommend_from(&self, index: onsale_index::Index) -> Arc<AlsoBought> {
-        let also_bought = Arc::new(AlsoBought::new(index));
-        let _already_set = self.also_bought.set(Arc::downgrade(&also_bought));
-        also_bought
     }
 
     pub fn set_clock(&self, clock: Arc<NodeClock>) {
@@ -226,10 +215,6 @@ impl Router for ClusterRouter {
 
     fn customers(&self) -> Option<Arc<dyn CustomerService>> {
         self.customers.get()?.upgrade()
-    }
-
-    fn also_bought(&self) -> Option<Arc<AlsoBought>> {
-        self.also_bought.get()?.upgrade()
     }
 
     fn cluster(&self) -> Option<&Cluster> {
