@@ -91,6 +91,29 @@ fn voucher_has_one_balance_across_events_until_its_import_is_undone() {
 }
 
 #[test]
+fn file_is_imported_into_performances_on_different_nodes() {
+    let read = |event: u64| send_ok(get(&format!("/v1/events/{event}")));
+    let first = create_event("Spread");
+    // Each group of this cluster has one replica.
+    let second = until("an event is created on another node", || {
+        let event = create_event("Spread");
+        let (own, other) = (read(first)["leader"].as_u64()?, read(event)["leader"].as_u64()?);
+        (own != other).then_some(event)
+    });
+    for event in [first, second] {
+        let path = format!("/v1/events/{event}");
+        send_ok(patch(&path, r#"{"season": "Spread imports", "starts_at": "2099-01-01T15:00:00Z"}"#));
+    }
+    let path = format!("/v1/events/{first}/imports");
+    let (query, file) = (format!("kind=house-seats&events={first},{second}"), "Section,Row,Seat\nStalls,A,8-9\n");
+    until("the file is checked against both performances", || {
+        (post(&format!("{path}/check?{query}"), file).send(1).status == 200).then_some(())
+    });
+    assert!(send_ok(post(&format!("{path}?{query}"), file))["import_id"].is_string());
+    assert_eq!([first, second].map(|event| read(event)["seats"]["blocked"].take()), [2, 2]);
+}
+
+#[test]
 fn old_barcode_admits_until_its_ticket_is_reissued_or_refunded() {
     let local = crate::support::nodes::start(1, Config::default());
     let call = |method, path: &str, body: &str| {

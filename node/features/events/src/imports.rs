@@ -1,5 +1,6 @@
 //! Imports spreadsheets into an event and the others of its series or season. `onsale_imports` checks the rows.
 
+mod performances;
 mod undo;
 
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use onsale_admin::refusals::{internal, map_change_failed};
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller, Refusal};
+use onsale_api::call::{Answer, Caller};
 use onsale_api::imports::{ImportKind, ImportQuery, ImportReport};
 use onsale_api::operations::events::imports::{CheckImport, ConvertSeatList, ImportFile};
 use onsale_api::operations::events::members::ImportMembers;
@@ -40,6 +41,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::import_members);
     routes.add(EventAdmin::import_file);
     routes.add(EventAdmin::check_import);
+    performances::routes(routes);
     undo::routes(routes);
 }
 
@@ -284,25 +286,14 @@ impl EventAdmin {
         Ok(Seller { partner: PartnerId(links::ID.into()), channel: ChannelId(links::ID), master })
     }
 
-    /// Copies a sale for validation. A follower's copy is enough, because each item is checked again when it is
-    /// applied.
     async fn copy_for_import(&self, performance: Performance, seller: &Seller) -> Answer<Event> {
-        let replica = self.node.replica(performance.event_id).map_err(|refusal| match refusal {
-            Refusal::Elsewhere { .. } => {
-                let reason = "one node needs a current replica of every performance in the file. Try again, import one \
-                           performance at a time, or ask the operator to move them into one group";
-                Refusal::Problem(Problem::new(Reason::Conflict, reason).with("event_id", performance.event_id))
-            }
-            other => other,
-        })?;
-        let map = self.node.seat_names(&replica).await?;
-        let sale = self.node.read(&replica, |sale, _| Sale::clone(sale)).await?;
+        let (sale, map) = self.copy_sale(performance.event_id).await?;
         // Buyers' details are stored encrypted, so the event must accept this node's master key.
         sale.vault().check_master(seller.master.id()).map_err(Problem::rejected)?;
         Ok(Event { performance, sale, map })
     }
 
-    /// Returns once this node's replicas have applied or aborted the import, with its ID.
+    /// Returns once the events have applied or aborted the import, with its ID.
     async fn commit_import(&self, changes: Changes) -> Answer<u128> {
         let id = u128::from_le_bytes(random().map_err(internal)?);
         let access =
@@ -319,19 +310,9 @@ impl EventAdmin {
         // A separate task continues even if the request times out.
         let committing = tokio::spawn(async move { changes.submit(&OtherEvents::through(&access), id).await });
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
-        // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
         let mut is_committed = None;
         for event_id in event_ids {
-            while let Ok(replica) = self.node.replica(event_id)
-                && let Ok(outcome) =
-                    self.node.read(&replica, move |sale, _| sale.after_sale_header().imports.outcome(id)).await
-            {
-                if outcome.is_some() {
-                    is_committed = outcome;
-                    break;
-                }
-                sleep(POLL_INTERVAL).await;
-            }
+            is_committed = self.await_import_outcome(event_id, id).await.or(is_committed);
         }
         result?;
         match is_committed {
