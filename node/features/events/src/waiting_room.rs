@@ -235,9 +235,9 @@ impl EventAdmin {
 
     /// Refuses to open a sale before its waiting room opens, because nobody could buy yet.
     pub(crate) async fn check_room_is_open(&self, event_id: SaleId) -> Answer<()> {
-        // If the room cannot be read on this node, leave the decision to the sale when it applies the command.
-        if let Ok(handle) = self.node.replica(event_id)
-            && let Ok(Some(report)) = handle.room().await
+        let replica = self.node.replica(event_id)?;
+        // If the room cannot be read, leave the decision to the sale when it applies the command.
+        if let Ok(Some(report)) = replica.room().await
             && let Some(problem) = room_not_open(&report.room, &self.node.zone(event_id))
         {
             return Err(problem.into());
