@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use onsale_payments::PaymentId;
-use onsale_payments::account::PaymentTerms;
+use onsale_payments::account::{NextAction, PaymentTerms};
 use onsale_payments::sandbox::RefundState;
 use onsale_proto::channel::v1::{Payment, PaymentState};
 use serde_json::Value::Null;
@@ -200,6 +200,19 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
                 crate::providers::browser::send("POST", &url, &webhook).status
             });
             (Vec::from_iter(replies) == [200; 4]).then_some(())
+        });
+    }
+    // It also knows that the payment has ended, and shows its outcome.
+    for node in site.local.nodes() {
+        let visit = |url: &str| {
+            crate::providers::browser::get(&url.replace(PUBLIC_URL, &format!("http://{}", node.http_address)))
+        };
+        wait_for("the node shows the outcome", || {
+            let Some(NextAction::Address(back)) = crate::providers::browser::next_step(&visit(&payment.url)) else {
+                return None;
+            };
+            let is_paid = || String::from_utf8_lossy(&visit(&back).message.body).contains("Payment received");
+            (back.starts_with(PUBLIC_URL) && is_paid()).then_some(())
         });
     }
     let route = format!("GET /v1/events/{}/payment-accounts", opera.event);

@@ -7,13 +7,13 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use onsale_api::problem::{Problem, Reason};
 use onsale_core::ids::{OrderId, SaleId};
-use onsale_core::orders::{Payment, Stage};
+use onsale_core::orders::Payment;
 use onsale_core::rejection::Rejection;
 use onsale_domain::event::queries::EventQuery as _;
 use onsale_domain::money::ledger::account_query::{GetPaymentAccounts, PaymentAccounts};
 use onsale_domain::money::ledger::fee_query::{Fee, GetFee};
 use onsale_engine::providers::unsettled::Work;
-use onsale_engine::providers::{self, LiveAccount, Provider, Providers};
+use onsale_engine::providers::{LiveAccount, Provider, Providers};
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
 use onsale_payments::account::{Failure, NextAction, PaymentTerms, WebhookEvent, is_signature_test};
@@ -21,6 +21,7 @@ use onsale_payments::link::Link;
 use onsale_payments::sandbox::PaymentStatus;
 
 use crate::MoneyAdmin;
+use crate::payment_outcome::Progress;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 const CATCH_UP_DELAY: Duration = Duration::from_millis(20);
@@ -31,15 +32,6 @@ pub struct Checkout {
     pub(crate) provider: Arc<Provider>,
     /// The client for the provider's account.
     pub real: Arc<LiveAccount>,
-}
-
-/// The state of a payment in this node's copy of its sale.
-enum LocalState {
-    Awaited(PaymentTerms),
-    /// A payment that has ended never reopens, so this is reliable even if the replica lags.
-    Ended,
-    /// The node has no copy, or one that lags.
-    Unknown,
 }
 
 impl MoneyAdmin {
@@ -60,7 +52,7 @@ impl MoneyAdmin {
     ) -> BoxFuture<'a, Result<NextAction, Problem>> {
         Box::pin(async move {
             let is_late = self.node.now_ms() / 1_000 >= link.until_s;
-            if is_late || matches!(self.payment_state(link.terms.id).await, LocalState::Ended) {
+            if is_late || self.payment_progress(link.terms.id).await.is_some_and(|it| !it.is_awaited) {
                 return Ok(NextAction::Ended);
             }
             // The link already carries the provider's QR code, so no call is needed.
@@ -124,8 +116,7 @@ impl MoneyAdmin {
             }
         };
         let fee = tokio::time::timeout(READ_TIMEOUT, read).await.ok().flatten();
-        // The buyer's page reloads, and may then reach another node.
-        let reason = "this node does not know the payment's fee. Try again, or try another node";
+        let reason = "the payment's fee has not been recorded yet. Try again shortly";
         fee.ok_or_else(|| Problem::new(Reason::Busy, reason))
     }
 
@@ -166,8 +157,8 @@ impl MoneyAdmin {
         terms: PaymentTerms,
     ) -> BoxFuture<'a, Result<bool, Problem>> {
         Box::pin(async move {
-            // Polling may capture the money. Without a local replica, leave that to the leader's payment worker.
-            if !matches!(self.payment_state(terms.id).await, LocalState::Awaited(_)) {
+            // Polling may capture the money. If the payment cannot be read, leave that to the leader's payment worker.
+            if self.awaited_terms(terms.id).await.is_none() {
                 return Ok(false);
             }
             let status =
@@ -208,8 +199,8 @@ impl MoneyAdmin {
                 // The webhook reports the payment's current status.
                 WebhookEvent::Status(status) => self.record_reported(&checkout.provider, status).await?,
                 WebhookEvent::Approved(payment) => {
-                    // Without a local replica, the leader's payment worker captures it.
-                    if let LocalState::Awaited(terms) = self.payment_state(payment).await
+                    // If the payment cannot be read, the leader's payment worker captures it.
+                    if let Some(terms) = self.awaited_terms(payment).await
                         && self.may_report(&checkout.provider, payment).await?
                     {
                         self.record_return(checkout, terms).await?;
@@ -236,14 +227,9 @@ impl MoneyAdmin {
         result
     }
 
-    async fn payment_state(&self, id: PaymentId) -> LocalState {
-        match self.local_payment(id).await {
-            Some(payment) if payment.stage == Stage::Awaiting => {
-                LocalState::Awaited(providers::terms(id, payment.money, payment.asked_at_ms))
-            }
-            Some(_) => LocalState::Ended,
-            None => LocalState::Unknown,
-        }
+    async fn awaited_terms(&self, id: PaymentId) -> Option<PaymentTerms> {
+        let Progress { is_awaited, amount, currency, started_s, .. } = self.payment_progress(id).await?;
+        is_awaited.then_some(PaymentTerms { id, amount, currency, started_s })
     }
 
     /// Reads a payment from this node's replica, which may lag or be missing.

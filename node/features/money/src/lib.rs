@@ -63,6 +63,7 @@ pub fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     partner_statement::routes(routes);
     payment_accounts::routes(routes);
     payment_accounts::events::routes(routes);
+    payment_outcome::routes(routes);
     payments::routes(routes);
     promotion::routes(routes);
     recent_transfers::routes(routes);
