@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use onsale_actors::SaleHandle;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
-use onsale_api::operation::Operation as _;
 use onsale_api::operations::platform::transactions::{DismissDiscrepancy, ListTransactions, StartResolver};
 use onsale_api::problem::Problem;
 use onsale_api::transactions::{DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList};
@@ -14,11 +14,12 @@ use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::query::{Gathered, Query, Share};
+use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
 use crate::PlatformAdmin;
 
-const PEER_TIMEOUT: Duration = Duration::from_secs(5);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// Leaves time to answer before the request times out.
 const START_TIMEOUT: Duration = Duration::from_secs(25);
@@ -28,27 +29,36 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::list_transactions);
     routes.add(PlatformAdmin::resolve_transactions);
     routes.add(PlatformAdmin::dismiss_discrepancy);
+    routes.add_query(PlatformAdmin::list_group_transactions);
+}
+
+/// It needs no leader, because a missing one may be the problem.
+#[derive(Serialize, Deserialize)]
+struct ReadTransactions {}
+
+impl Query for ReadTransactions {
+    const NAME: &'static str = "platform.read_transactions";
+    type Part = TransactionList;
 }
 
 impl PlatformAdmin {
-    /// Reads this node's replicas, which may lag slightly. It needs no leader, because a missing one may be the problem.
-    /// The other nodes are asked about the rest.
-    async fn list_transactions(&self, call: &Call, _: ListTransactions) -> Answer<TransactionList> {
-        let mut list = TransactionList::default();
-        for actor in self.created_actors() {
-            if let Some(found) = self.read_transactions(actor).await {
-                list.pending.extend(found.pending);
-                list.discrepancies.extend(found.discrepancies);
-                list.keep_oldest();
-            } else {
-                list.unreachable_actors.insert(actor.0);
-            }
+    async fn list_transactions(&self, _: &Call, _: ListTransactions) -> Answer<TransactionList> {
+        let Gathered { parts, missing } =
+            self.node.page_queries().ask(ReadTransactions {}, self.created_actors()).await?;
+        let unreachable_actors = missing.events.iter().map(|id| id.0).collect();
+        let mut list = TransactionList { unreachable_actors, ..TransactionList::default() };
+        for part in parts {
+            list.add(part);
         }
-        if !call.is_forwarded && !list.unreachable_actors.is_empty() {
-            for (_, other) in self.ask_other_nodes(call, ListTransactions::PATH, PEER_TIMEOUT).await {
-                if let Some(other) = other {
-                    list.complete_with(other);
-                }
+        Ok(list)
+    }
+
+    async fn list_group_transactions(&self, _: &ReadTransactions, share: &Share) -> Answer<TransactionList> {
+        let mut list = TransactionList::default();
+        for replica in &share.events {
+            match Self::read_transactions(replica).await {
+                Some(found) => list.add(found),
+                None => share.skip(replica.id()),
             }
         }
         Ok(list)
@@ -69,7 +79,8 @@ impl PlatformAdmin {
         true
     }
 
-    async fn read_transactions(&self, actor: SaleId) -> Option<TransactionList> {
+    async fn read_transactions(replica: &SaleHandle) -> Option<TransactionList> {
+        let actor = replica.id();
         let read = move |sale: &Sale, now_ms| {
             let pending = sale.pending_work(actor).take(ITEMS_MAX);
             let found = sale.protocol().discrepancies.iter().take(ITEMS_MAX);
@@ -79,7 +90,6 @@ impl PlatformAdmin {
                 ..TransactionList::default()
             }
         };
-        let replica = self.node.router().assigned_actor(actor)?;
         // A sale that has anything to list is not archived.
         let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(TransactionList::default()));
         timeout(READ_TIMEOUT, found).await.ok()?.ok()

@@ -90,19 +90,13 @@ pub struct ResolverStarted {
 }
 
 impl TransactionList {
-    /// Adds what another node has read from the actors that are still missing here.
-    pub fn complete_with(&mut self, other: TransactionList) {
-        let missing = &mut self.unreachable_actors;
-        self.pending.extend(other.pending.into_iter().filter(|it| missing.contains(&it.actor_id)));
-        self.discrepancies.extend(other.discrepancies.into_iter().filter(|it| missing.contains(&it.actor_id)));
-        missing.retain(|actor| other.unreachable_actors.contains(actor));
-        self.keep_oldest();
-    }
-
-    pub fn keep_oldest(&mut self) {
-        self.pending.sort_by_key(|it| Reverse(it.age_s));
+    /// Adds the work and discrepancies of other actors, and keeps the oldest.
+    pub fn add(&mut self, other: TransactionList) {
+        self.pending.extend(other.pending);
+        self.pending.sort_by_key(|it| (Reverse(it.age_s), it.actor_id));
         self.pending.truncate(ITEMS_MAX);
-        self.discrepancies.sort_by_key(|it| Reverse(it.age_s));
+        self.discrepancies.extend(other.discrepancies);
+        self.discrepancies.sort_by_key(|it| (Reverse(it.age_s), it.actor_id));
         self.discrepancies.truncate(ITEMS_MAX);
     }
 }
