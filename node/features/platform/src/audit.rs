@@ -4,7 +4,7 @@
 //! head of each event's log in the cluster's log, and then signs the head of that.
 //!
 //! Each group's leader answers for the logs in its group, and the node that was called merges the answers. If one group
-//! cannot answer, the whole request fails.
+//! cannot answer, the whole request fails, because a later page would pass over its records.
 
 mod checkpoints;
 
@@ -26,6 +26,7 @@ use onsale_api::operations::platform::audit::{
     CreateCheckpoint, ExportAuditLines, RecordTreeHeads, RecordedTreeHeads, SearchAudit,
 };
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::sets::set_of;
 use onsale_audit::log::{AuditLog, CLUSTER, event_of};
 use onsale_audit::note::Signer;
 use onsale_audit::search::Search;
@@ -33,6 +34,7 @@ use onsale_audit::trees::MerkleTrees;
 use onsale_auth::secret::random;
 use onsale_core::ids::SaleId;
 use onsale_engine::forward::ForwardedRequest;
+use onsale_engine::query::Missing;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{ExtendTrail, PutAuditKey};
 use onsale_map::{GroupId, Map, ROOT_GROUP};
@@ -69,6 +71,13 @@ fn name_frozen(refusal: Refusal, event_id: SaleId) -> Refusal {
         }
         other => other,
     }
+}
+
+fn name_unavailable(problem: Problem, group: GroupId) -> Problem {
+    if !problem.is(Reason::NoLeader) && !problem.is(Reason::NodeUnreachable) {
+        return problem;
+    }
+    Missing { groups: [group].into(), ..Missing::default() }.to_problem()
 }
 
 fn every_event(_event_id: SaleId) -> bool {
@@ -109,13 +118,20 @@ impl PlatformAdmin {
         if let Some(group) = query.group {
             return self.search_group(group, &search, is_limited).await;
         }
+        // An organiser does not depend on the groups of others. A moving event may be in either of two groups.
+        let groups = if search.is_bound && map.assignments.values().all(|it| it.moving.is_none()) {
+            set_of(map.actors().filter(|it| search.wants_event(SaleId(it.sale_id))).map(|it| it.group))
+        } else {
+            set_of(map.groups.keys().copied())
+        };
         let mut pages = Vec::new();
-        for group in [ROOT_GROUP].into_iter().chain(map.groups.keys().copied()) {
+        for group in [ROOT_GROUP].into_iter().chain(groups) {
             let params = Query { group: Some(group), ..query.clone() };
             let params = serde_urlencoded::to_string(params).unwrap_or_default();
             let local = || self.search_group(group, &search, is_limited);
             let path = format!("/v1/audit?{params}");
-            pages.push(self.call_leader(local, "GET", &path, &call.credentials).await?);
+            let page = self.call_leader(local, "GET", &path, &call.credentials).await;
+            pages.push(page.map_err(|problem| name_unavailable(problem, group))?);
         }
         self.check_no_event_moved(&map)?;
         Ok(search.merge(pages))
