@@ -4,6 +4,7 @@
 //! replica. Every declared GET operation must then give the same answer on all six.
 
 mod answers;
+mod partners;
 mod requests;
 
 use std::collections::BTreeSet;
@@ -31,6 +32,9 @@ const PAGES: [&str; 4] = [SEARCH, "/v1/reports/tickets", "/v1/orders", "/v1/hold
 /// A file that spans events, and is of no use unless it is whole.
 const EXPORT: &str = "/v1/reports/orders?format=csv";
 
+/// The search of all audit logs, which needs the leader of every group.
+const AUDIT: &str = "/v1/audit";
+
 /// How long replicas may take to move, and followers and indexes to catch up.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -49,12 +53,14 @@ fn every_node_gives_the_same_answers_and_reports_a_missing_group() {
         config.node.log_filter = "info".into();
     });
     let events = Vec::from_iter([OPERA, CIRCUS].iter().cycle().take(EVENTS).map(|it| sell_event(&node, it)));
+    partners::sell(&node, &events);
     let (requests, mut problems) = requests::prepare(&mut node, events[0].id);
 
     let groups = grow(&mut node);
     let everywhere = Vec::from_iter(0..node.local.nodes().len());
     problems.extend(retry_each(&requests, |request| request.compare_on(&node, &everywhere)));
     problems.extend(check_whole(&node, &events));
+    problems.extend(partners::check(&node, &events));
     // The later steps can panic, which must not hide these.
     problems.iter().for_each(|problem| println!("{problem}\n"));
 
@@ -176,6 +182,11 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
         })
     }));
 
+    problems.extend(retry_each(&[AUDIT], |path| {
+        check_on(node, &running[..1], path, |answer| {
+            (answer.status != 503 || !answer.mentions("group_id")).then(|| "does not name the missing group".into())
+        })
+    }));
     problems.extend(check_stopped_groups(node, &running, groups, victims, events.len() - healthy.len()));
 
     for index in killed {

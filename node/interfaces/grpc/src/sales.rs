@@ -1,7 +1,7 @@
 //! `SalesService`: holds and orders as unary calls.
 
 mod hold;
-mod search;
+pub(crate) mod search;
 
 use std::sync::Arc;
 
@@ -210,7 +210,7 @@ impl Sales {
     }
 
     pub async fn find_orders(&self, request: Request<FindOrdersRequest>) -> Result<FindOrdersResponse, Status> {
-        search::run(&self.port, self, &request).await
+        search::run(&self.port, &request).await
     }
 
     pub async fn change_hold(&self, mut request: Request<ChangeHoldRequest>) -> Result<ChangeHoldResponse, Status> {

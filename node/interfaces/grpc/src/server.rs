@@ -150,8 +150,9 @@ fn descriptors() -> tonic_reflection::server::Builder<'static> {
 }
 
 /// Returns the services that answer reads forwarded by other nodes. Any caller that can reach the peer port is trusted
-/// to name the partner for which it reads.
+/// to name the partner for which it reads. This also makes the node answer the query behind `FindOrders`.
 pub fn for_peers(router: Arc<dyn Router>, waits: Arc<WaitTimes>) -> Routes {
+    crate::sales::search::register(router.as_ref());
     let vaults = VaultReads(Arc::clone(&router));
     let port = Port::Peers(router);
     let services = Services::new(port.clone(), Admission::new(Rooms::new(port, waits)), DEFAULT_BYTES_MAX);

@@ -1,36 +1,60 @@
 //! `FindOrders`: finds a partner's orders by its own reference.
 //!
-//! A search costs one call to each leading node and one read barrier for each group. The leaders compare the
-//! reference's fingerprint with those that their sales publish, and read only the sales that match.
+//! The leader of each group that has an event of the partner compares the reference's fingerprint with those that its
+//! sales publish, and reads only the sales that match.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use onsale_actors::sale::ReadFailure;
+use onsale_api::call::Answer;
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::sets::set_of;
 use onsale_cluster::Cluster;
-use onsale_core::ids::SaleId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_engine::gateway::boxed;
+use onsale_engine::query::{Freshness, Gathered, Queries, Query, Share, wire};
+use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use onsale_map::{GroupId, Map, NodeId, ROOT_GROUP, SaleState};
+use onsale_engine::seat_names::SeatNames;
+use onsale_map::{GroupId, Map, ROOT_GROUP, SaleEntry, SaleState};
 use onsale_proto::channel::v1::{FindOrdersRequest, FindOrdersResponse, FoundOrder};
+use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Request, Status};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::Sales;
 use crate::orders::{extras, order_message};
 use crate::probe::{GROUP, named_groups};
 use crate::status::no_leader;
 use crate::{CallCategory, Port, peer, reads, references, status};
 
-/// The metadata with a checksum of all events and their groups. Nodes that disagree could overlook a new or moved event.
+/// The metadata with a checksum of all events and their groups. A node with an old map could overlook a new event.
 const PLACEMENT: &str = "x-onsale-placement";
 const EVENTS_MAX: usize = 100;
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
+#[derive(Serialize, Deserialize)]
+struct FindByReference {
+    partner_id: u32,
+    reference: String,
+    name_seats: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Page(#[serde(with = "wire::proto")] FindOrdersResponse);
+
+impl Query for FindByReference {
+    const NAME: &'static str = "partners.find_by_reference";
+    type Part = Page;
+
+    fn freshness(&self) -> Freshness {
+        Freshness::Latest
+    }
+}
+
 struct Search<'a> {
-    port: &'a Port,
-    sales: &'a Sales,
+    router: &'a dyn Router,
     cluster: &'a Cluster,
     message: &'a FindOrdersRequest,
     reference: &'a str,
@@ -38,17 +62,19 @@ struct Search<'a> {
     deadline: Instant,
 }
 
-pub async fn run(
-    port: &Port,
-    sales: &Sales,
-    request: &Request<FindOrdersRequest>,
-) -> Result<FindOrdersResponse, Status> {
+pub(crate) fn register(router: &dyn Router) {
+    if let Some(handlers) = router.query_handlers() {
+        let names = Arc::new(SeatNames::default());
+        handlers.add(move || Some(Arc::clone(&names)), find_in_group);
+    }
+}
+
+pub async fn run(port: &Port, request: &Request<FindOrdersRequest>) -> Result<FindOrdersResponse, Status> {
     // Reporting calls are refused under load, which is when partners need this one to settle an unknown outcome.
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, request)?;
-    let (router, message) = (port.router(), request.get_ref());
+    let (router, message) = (port.router().as_ref(), request.get_ref());
     let search = Search {
-        port,
-        sales,
+        router,
         cluster: router.cluster().ok_or_else(no_leader)?,
         message,
         reference: references::validate(&message.reference).map_err(status::bad_request)?,
@@ -61,7 +87,10 @@ pub async fn run(
         if expected != Some(placement_checksum(&map)) {
             return Err(no_leader());
         }
-        return reads::await_peer(deadline, search.in_groups(&map, named_groups(request))).await;
+        let groups = named_groups(request);
+        let events = search.events(&map, |event| groups.contains(&event.group));
+        let pages = reads::await_peer(deadline, search.ask(events)).await?.whole();
+        return pages.map(merge).map_err(|_| no_leader());
     }
     loop {
         match reads::await_peer(deadline, search.everywhere()).await {
@@ -76,80 +105,109 @@ pub async fn run(
 impl Search<'_> {
     async fn everywhere(&self) -> Result<FindOrdersResponse, Status> {
         let map = self.cluster.map();
-        let mut leaders: BTreeMap<NodeId, Vec<GroupId>> = BTreeMap::new();
-        // The root group's leader has the current placement, so it takes part even if it leads no sale.
-        for &group in std::iter::once(&ROOT_GROUP).chain(map.groups.keys()) {
-            let groups = leaders.entry(self.cluster.leader(group).ok_or_else(no_leader)?).or_default();
-            groups.extend((group != ROOT_GROUP).then_some(group));
+        if self.cluster.leader(ROOT_GROUP) != Some(self.cluster.node_id()) {
+            self.forward(&map, ROOT_GROUP).await?;
         }
-        let pages = Vec::from_iter(leaders.into_iter().map(|(node, groups)| self.at_leader(&map, node, groups)));
-        let pages = try_join_all(pages).await?;
-
-        // The response ends before the first event that a leader has left unread, or after `EVENTS_MAX` events.
-        let unread = pages.iter().map(|it| it.next_event_id).filter(|id| *id != 0).min();
-        let mut orders = Vec::from_iter(pages.into_iter().flat_map(|it| it.orders));
-        orders.retain(|it| {
-            map.sales.get(&it.event_id).is_some_and(|event| self.reader.bound.can_access(&event.organiser))
-        });
-        orders.sort_by_key(|it| it.event_id);
-        let surplus = orders.chunk_by(|a, b| a.event_id == b.event_id).nth(EVENTS_MAX);
-        let next = unread.into_iter().chain(surplus.map(|it| it[0].event_id)).min();
-        orders.retain(|it| next.is_none_or(|next| it.event_id < next));
-        Ok(FindOrdersResponse { orders, next_event_id: next.unwrap_or(0) })
+        let events = self.events(&map, |event| self.reader.bound.can_access(&event.organiser));
+        let Gathered { mut parts, missing } = self.ask(events).await?;
+        // A leader that still runs release 0.4 answers no queries.
+        let groups = set_of(missing.events.iter().filter_map(|id| Some(map.sales.get(&id.0)?.group)));
+        for group in groups {
+            let mut page = self.forward(&map, group).await?;
+            page.orders.retain(|it| missing.events.contains(&SaleId(it.event_id)));
+            parts.push(Page(page));
+        }
+        Ok(merge(parts))
     }
 
-    async fn at_leader(&self, map: &Map, node: NodeId, groups: Vec<GroupId>) -> Result<FindOrdersResponse, Status> {
-        if node == self.cluster.node_id() {
-            return self.in_groups(map, groups).await;
-        }
+    fn events(&self, map: &Map, is_wanted: impl Fn(&SaleEntry) -> bool) -> Vec<SaleId> {
+        let events = map.sales.range(self.message.from_event_id..).map(|(_, event)| event);
+        events.filter(|it| it.state == SaleState::Opened && is_wanted(it)).map(|it| SaleId(it.sale_id)).collect()
+    }
+
+    async fn ask(&self, events: Vec<SaleId>) -> Result<Gathered<Page>, Status> {
+        let query = FindByReference {
+            partner_id: self.reader.partner.0,
+            reference: self.reference.to_owned(),
+            name_seats: self.message.name_seats,
+        };
+        let queries = Queries::new(self.router).until(self.deadline).without_retries();
+        queries.ask(query, events).await.map_err(|problem| {
+            if problem.is(Reason::SaleFrozen) {
+                reads::read_error(ReadFailure::Frozen)
+            } else {
+                status::internal(problem.detail.as_str())
+            }
+        })
+    }
+
+    /// Sends the rpc to a group's leader, which refuses it if its map differs. The root group has no orders, so this
+    /// only confirms there that `map` is current.
+    async fn forward(&self, map: &Map, group: GroupId) -> Result<FindOrdersResponse, Status> {
+        let leader = self.cluster.leader(group).filter(|it| *it != self.cluster.node_id());
+        let channel = boxed(leader.and_then(|it| self.cluster.peer(it)).ok_or_else(no_leader)?);
         let mut request = peer_request(self.message.clone(), self.reader, Some(self.deadline));
         request.metadata_mut().insert(PLACEMENT, placement_checksum(map).into());
-        for group in groups {
+        if group != ROOT_GROUP {
             request.metadata_mut().append(GROUP, group.into());
         }
-        peer::call(boxed(self.cluster.peer(node).ok_or_else(no_leader)?), request).await
+        peer::call(channel, request).await
     }
+}
 
-    async fn prove_leadership(&self, id: GroupId) -> Result<u64, Status> {
-        let group = self.cluster.group(id).ok_or_else(no_leader)?;
-        group.read_barrier().await.map_err(|_| no_leader())
-    }
-
-    async fn in_groups(&self, map: &Map, groups: Vec<GroupId>) -> Result<FindOrdersResponse, Status> {
-        let proofs = Vec::from_iter(groups.iter().map(|id| self.prove_leadership(*id)));
-        try_join_all(proofs).await?;
-        let partner = self.reader.partner;
-        let fingerprint = onsale_domain::sale::references::fingerprint(partner, self.reference);
-        let (mut page, mut events) = (FindOrdersResponse::default(), 0);
-        for (&event_id, event) in map.sales.range(self.message.from_event_id..) {
-            if event.state != SaleState::Opened || !groups.contains(&event.group) {
-                continue;
-            }
-            let replica = self.port.router().replica(SaleId(event_id));
-            // The event is being moved or deleted.
-            let replica = replica.filter(|it| it.group() == event.group).ok_or_else(no_leader)?;
-            if !replica.may_have_reference(fingerprint).await.map_err(reads::read_error)? {
-                continue;
-            }
-            if events == EVENTS_MAX {
-                page.next_event_id = event_id;
-                break;
-            }
-            events += 1;
-            let reference = self.reference.to_owned();
-            let read = replica.peek(move |sale| {
-                let ids = sale.orders_by_reference(partner, &reference).into_iter();
-                Vec::from_iter(ids.filter_map(|id| Some((sale.order(id)?, extras(sale, id)))))
-            });
-            for (order, extras) in read.await.map_err(reads::read_error)? {
-                let names =
-                    self.sales.seat_names(self.message.name_seats, &replica, &order.seats, self.deadline).await?;
-                let order = Some(order_message(order, names, extras));
-                page.orders.push(FoundOrder { event_id, order });
-            }
+async fn find_in_group(seat_names: &SeatNames, query: &FindByReference, share: &Share) -> Answer<Page> {
+    let partner = PartnerId(query.partner_id);
+    let fingerprint = onsale_domain::sale::references::fingerprint(partner, &query.reference);
+    let (mut page, mut events) = (FindOrdersResponse::default(), 0);
+    for replica in &share.events {
+        // A follower could lack an acknowledged order.
+        if share.log_index.is_none() {
+            share.skip(replica.id());
+            continue;
         }
-        Ok(page)
+        if !replica.may_have_reference(fingerprint).await.map_err(read_failed)? {
+            continue;
+        }
+        let event_id = replica.id().0;
+        if events == EVENTS_MAX {
+            page.next_event_id = event_id;
+            break;
+        }
+        events += 1;
+        let reference = query.reference.clone();
+        let read = replica.peek(move |sale| {
+            let ids = sale.orders_by_reference(partner, &reference).into_iter();
+            Vec::from_iter(ids.filter_map(|id| Some((sale.order(id)?, extras(sale, id)))))
+        });
+        for (order, extras) in read.await.map_err(read_failed)? {
+            let names = if query.name_seats {
+                let layout = replica.layout().await.map_err(read_failed)?;
+                seat_names.of_shared(&layout, &order.seats).map_err(Problem::internal)?
+            } else {
+                Vec::new()
+            };
+            page.orders.push(FoundOrder { event_id, order: Some(order_message(order, names, extras)) });
+        }
     }
+    Ok(Page(page))
+}
+
+fn read_failed(failure: ReadFailure) -> Problem {
+    match failure {
+        ReadFailure::Frozen => Problem::new(Reason::SaleFrozen, "the sale is frozen"),
+        ReadFailure::Stopped | ReadFailure::Unproved(_) => Problem::new(Reason::NoLeader, "the replica has stopped"),
+    }
+}
+
+/// The response ends before the first event that a leader has left unread, or after `EVENTS_MAX` events.
+fn merge(pages: Vec<Page>) -> FindOrdersResponse {
+    let unread = pages.iter().map(|it| it.0.next_event_id).filter(|id| *id != 0).min();
+    let mut orders = Vec::from_iter(pages.into_iter().flat_map(|it| it.0.orders));
+    orders.sort_by_key(|it| it.event_id);
+    let surplus = orders.chunk_by(|a, b| a.event_id == b.event_id).nth(EVENTS_MAX);
+    let next = unread.into_iter().chain(surplus.map(|it| it[0].event_id)).min();
+    orders.retain(|it| next.is_none_or(|next| it.event_id < next));
+    FindOrdersResponse { orders, next_event_id: next.unwrap_or(0) }
 }
 
 fn placement_checksum(map: &Map) -> u64 {
