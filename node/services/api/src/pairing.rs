@@ -87,7 +87,7 @@ pub struct DoorDevice {
 pub struct DoorEvent {
     #[serde(flatten)]
     pub entry: EventEntry,
-    /// Always false if the node has no replica of the event.
+    /// False if the event is unavailable at the moment.
     pub cancelled: bool,
 }
 

@@ -125,7 +125,7 @@ pub struct TicketMedium {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OpenOrderSearch {
-    /// Defaults to all events that have a replica on this node.
+    /// Defaults to all events.
     pub event: Option<u64>,
     /// An order ID, a part of a transfer's reference or, with access to personal data, a name, email address or phone
     /// number.
