@@ -30,6 +30,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
     routes.add(PlatformAdmin::resolve_transactions);
     routes.add(PlatformAdmin::dismiss_discrepancy);
     routes.add_query(PlatformAdmin::list_group_transactions);
+    routes.add_query(PlatformAdmin::has_group_resolved);
 }
 
 /// It needs no leader, because a missing one may be the problem.
@@ -39,6 +40,17 @@ struct ReadTransactions {}
 impl Query for ReadTransactions {
     const NAME: &'static str = "platform.read_transactions";
     type Part = TransactionList;
+}
+
+#[derive(Serialize, Deserialize)]
+struct HasResolved {
+    /// The term of the last takeover.
+    term: u64,
+}
+
+impl Query for HasResolved {
+    const NAME: &'static str = "platform.has_resolved";
+    type Part = bool;
 }
 
 impl PlatformAdmin {
@@ -64,19 +76,25 @@ impl PlatformAdmin {
         Ok(list)
     }
 
-    /// Returns whether all readable actors have run the resolver since the last takeover, and wait for no peer.
+    /// Returns whether all actors have run the resolver since the last takeover, and wait for no peer. A frozen actor
+    /// does not count, but a group that does not answer may still have work.
     pub(crate) async fn has_resolved(&self) -> bool {
-        let term = self.node.map().fencing.term;
-        for actor in self.created_actors() {
-            let Some(replica) = self.node.router().assigned_actor(actor) else { continue };
+        let query = HasResolved { term: self.node.map().fencing.term };
+        let gathered = self.node.page_queries().ask(query, self.created_actors()).await;
+        gathered.is_ok_and(|it| it.missing.groups.is_empty() && !it.parts.contains(&false))
+    }
+
+    async fn has_group_resolved(&self, query: &HasResolved, share: &Share) -> Answer<bool> {
+        let term = query.term;
+        for replica in &share.events {
             let read =
                 move |sale: &Sale, now_ms| sale.due_resolution(term, now_ms).is_none() && sale.protocol().is_idle();
             let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(true));
             if matches!(timeout(READ_TIMEOUT, found).await, Ok(Ok(false))) {
-                return false;
+                return Ok(false);
             }
         }
-        true
+        Ok(true)
     }
 
     async fn read_transactions(replica: &SaleHandle) -> Option<TransactionList> {
