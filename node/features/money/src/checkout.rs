@@ -25,6 +25,8 @@ use crate::payment_outcome::Progress;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 const CATCH_UP_DELAY: Duration = Duration::from_millis(20);
+/// A buyer who comes straight from the shop arrives within this time.
+const FIRST_VISIT_S: u64 = 5;
 
 /// A payment provider other than the sandbox.
 #[derive(Clone)]
@@ -52,7 +54,7 @@ impl MoneyAdmin {
     ) -> BoxFuture<'a, Result<NextAction, Problem>> {
         Box::pin(async move {
             let is_late = self.node.now_ms() / 1_000 >= link.until_s;
-            if is_late || self.payment_progress(link.terms.id).await.is_some_and(|it| !it.is_awaited) {
+            if is_late || self.has_payment_ended(&link.terms).await {
                 return Ok(NextAction::Ended);
             }
             // The link already carries the provider's QR code, so no call is needed.
@@ -91,6 +93,15 @@ impl MoneyAdmin {
                 }
             }
         })
+    }
+
+    /// Returns whether a payment is known to have ended. A first visit does not wait for another node to say so.
+    async fn has_payment_ended(&self, terms: &PaymentTerms) -> bool {
+        let is_first_visit = (self.node.now_ms() / 1_000).saturating_sub(terms.started_s) < FIRST_VISIT_S;
+        if is_first_visit && self.node.router().sales.get(SaleId(terms.id.event)).is_none() {
+            return false;
+        }
+        self.payment_progress(terms.id).await.is_some_and(|it| !it.is_awaited)
     }
 
     /// Returns the platform's fee that the ledger will post, or `None` if that is certainly the account's current one.
