@@ -1,9 +1,7 @@
 //! An actor's bounded message queue, with one wake-up for everything that is waiting.
 //!
-//! ractor's own mailbox is unbounded, and costs an allocation and a poll of all its ports per message. So it carries
-//! only [`Begin`], whose handler drains this queue until the actor stops. Commands, log entries, reads and barriers
-//! share one queue, so a read never overtakes a log entry. *Notes* use a second queue that never blocks, for events
-//! whose number is bounded elsewhere, such as proposal results and ticks.
+//! Commands, log entries, reads and barriers share one queue, so a read never overtakes a log entry. *Notes* use a
+//! second queue that never blocks, for events whose number is bounded elsewhere, such as proposal results and ticks.
 //!
 //! A message that no caller waits for, such as a log entry on a follower, can be *deferred*. The first one after an
 //! idle period wakes the actor. Later ones wait until their total weight reaches a threshold, another message wakes the
@@ -15,17 +13,12 @@
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::sync::{Mutex, MutexGuard};
 use std::task::Poll;
 
 use futures::task::AtomicWaker;
 use onsale_units::lock;
-use ractor::ActorRef;
 use tokio::sync::Notify;
-
-/// The only ractor message. It starts the loop that drains the mailbox.
-#[derive(Debug)]
-pub struct Begin;
 
 /// The actor has stopped. Contains the unsent message.
 #[derive(Debug)]
@@ -45,7 +38,6 @@ pub struct Mailbox<M, N> {
     is_deferring: AtomicBool,
     /// Wakes blocked senders when the queue is drained.
     has_space: Notify,
-    actor: OnceLock<ActorRef<Begin>>,
 }
 
 struct Queues<M, N> {
@@ -113,15 +105,7 @@ impl<M, N> Mailbox<M, N> {
             signal: Signal::default(),
             is_deferring: AtomicBool::new(false),
             has_space: Notify::new(),
-            actor: OnceLock::new(),
         }
-    }
-
-    /// Attaches the actor and starts its loop.
-    pub fn connect(&self, actor: ActorRef<Begin>) {
-        // This fails only if the actor has already stopped.
-        let _ = actor.cast(Begin);
-        let _ = self.actor.set(actor);
     }
 
     /// Queues a message unless the queue is full.
@@ -246,9 +230,6 @@ impl<M, N> Mailbox<M, N> {
 
     /// Stops the actor after its current work.
     pub fn stop(&self) {
-        if let Some(actor) = self.actor.get() {
-            actor.stop(None);
-        }
         self.signal.stopped.store(true, Ordering::SeqCst);
         self.wake();
     }

@@ -1,20 +1,26 @@
-//! Runs a sale as a ractor actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
+//! Runs a sale's actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
 //!
 //! The `Owner` holds the sale's state and handles each message. *Notes* are ticks and proposal results, which have
 //! their own queue. A sale is *frozen* after a panic in its logic, and *archived* once it has been offloaded from
 //! memory.
+//!
+//! The actor is one small task, because a node has one for every event of its history. The domain logic cannot crash
+//! it, because `apply` catches those panics. A crash is therefore a bug in the actor itself. Its state cannot be
+//! trusted, so it is not restarted: its mailbox closes and its callers are answered. On a leader it also proposes an
+//! empty entry, whose delivery fails and stops the replica even if the group is idle. Another node then leads the
+//! group. On this node, the group's sales are down until the replica is rebuilt (`onsale ctl groups rebuild`) or the
+//! node restarts.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 
+use futures::FutureExt as _;
 use onsale_cluster::group::Group;
 use onsale_core::change::Change;
 use onsale_core::ids::{Revision, SaleId};
 use onsale_domain::Sale;
-use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::change_log::ChangeLog;
@@ -27,7 +33,7 @@ use super::owner::{Owner, SaleContext, State};
 use super::time::SaleTime;
 use crate::admission::AdmissionRates;
 use crate::leader_task::LeaderTasks;
-use crate::mailbox::{Begin, Inbox, Mailbox};
+use crate::mailbox::{Inbox, Mailbox};
 use crate::sales::level::GroupLevel;
 use crate::size::Size;
 
@@ -46,26 +52,10 @@ pub(crate) enum Origin {
     Moved(Box<Sale>, Vec<Change>),
 }
 
-struct SaleActor;
-
-/// Holds the worker until `Begin` moves it into its own task. Without the box, every future that it passes through
-/// would reserve room for it, in each of thousands of actors.
-type ActorState = Option<Box<Worker>>;
-
 struct Worker {
     owner: Owner,
     inbox: Inbox<Message, Note>,
     rounds: u32,
-}
-
-/// Aborts the worker's task on drop. The worker has its own task so that a wake-up polls only the mailbox, and not
-/// ractor's ports and supervision.
-struct WorkerTask(JoinHandle<()>);
-
-impl Drop for WorkerTask {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
 }
 
 /// The number of messages after which the actor yields.
@@ -92,13 +82,8 @@ thread_local! {
     static CHANGES: Cell<Vec<Change>> = const { Cell::new(Vec::new()) };
 }
 
-/// Starts the actor of a sale under its supervisor.
-pub(crate) async fn spawn(
-    args: SpawnArgs,
-    context: SaleContext,
-    group: Arc<dyn Group>,
-    supervisor: ActorCell,
-) -> Result<SaleHandle, SpawnErr> {
+/// Starts the actor of a sale, which runs until its mailbox is stopped.
+pub(crate) fn spawn(args: SpawnArgs, context: SaleContext, group: Arc<dyn Group>) -> SaleHandle {
     let SpawnArgs { id, creation, applied_index, level, origin } = args;
     let mut recent = Vec::new();
     let group_index = onsale_map::index_in_group(applied_index);
@@ -184,10 +169,8 @@ pub(crate) async fn spawn(
     };
     owner.publish_residence(Some(&owner.state));
     let worker = Box::new(Worker { owner, inbox: Inbox::default(), rounds: 0 });
-    // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
-    let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
-    shared.mailbox.connect(actor);
-    Ok(SaleHandle { shared })
+    tokio::spawn(supervise(worker));
+    SaleHandle { shared }
 }
 
 /// A small sale retains fewer changes, because a watcher can cheaply reload all of its seats.
@@ -201,28 +184,14 @@ fn change_log_capacity(state: &State, changes_max: usize) -> usize {
     (seats * CHANGES_PER_SEAT).max(CHANGES_MIN).min(changes_max)
 }
 
-impl Actor for SaleActor {
-    type Msg = Begin;
-    type State = ActorState;
-    type Arguments = ActorState;
-
-    async fn pre_start(&self, _: ActorRef<Begin>, state: ActorState) -> Result<ActorState, ActorProcessingErr> {
-        Ok(state)
-    }
-
-    /// Runs the worker until the sale leaves this node.
-    async fn handle(&self, _: ActorRef<Begin>, _: Begin, state: &mut ActorState) -> Result<(), ActorProcessingErr> {
-        let Some(worker) = state.take() else {
-            return Ok(());
-        };
-        let mut task = WorkerTask(tokio::spawn(run(worker)));
-        match (&mut task.0).await {
-            Ok(()) => Ok(()),
-            Err(error) => match error.try_into_panic() {
-                Ok(panic) => std::panic::resume_unwind(panic),
-                Err(cancelled) => Err(cancelled.into()),
-            },
-        }
+/// Runs the worker, and reports it if it crashes.
+async fn supervise(worker: Box<Worker>) {
+    let metrics = Arc::clone(&worker.owner.context.metrics);
+    if let Err(panic) = AssertUnwindSafe(run(worker)).catch_unwind().await {
+        let message = panic.downcast_ref::<String>().map(String::as_str);
+        let why = message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
+        metrics.observe_actor_failed();
+        tracing::error!(%why, "an actor failed; a sale's replica will stop");
     }
 }
 

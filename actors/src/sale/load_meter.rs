@@ -91,18 +91,15 @@ impl LoadMeter {
 /// The histogram has four buckets per power of two, so a bucket's width is at most a fifth of its upper bound.
 const BUCKETS: usize = 64;
 
-struct Latencies([u64; BUCKETS]);
-
-impl Default for Latencies {
-    fn default() -> Latencies {
-        Latencies([0; BUCKETS])
-    }
-}
+/// Empty until the first latency is added, because only a sale with a waiting room measures any.
+#[derive(Default)]
+struct Latencies(Vec<u64>);
 
 impl Latencies {
     fn add(&mut self, elapsed: Duration, count: u64) {
         let ms = u32::try_from(elapsed.as_millis()).unwrap_or(u32::MAX);
         let bucket = (0..BUCKETS - 1).find(|bucket| ms <= upper_bound(*bucket));
+        self.0.resize(BUCKETS, 0);
         self.0[bucket.unwrap_or(BUCKETS - 1)] += count;
     }
 

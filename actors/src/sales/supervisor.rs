@@ -1,16 +1,9 @@
-//! The supervisor of a node's sale actors.
-//!
-//! The domain logic cannot crash an actor, because `sale::apply` catches its panics. A crash is therefore a bug in the
-//! actor itself. Its state cannot be trusted, so it is not restarted: its mailbox closes and its callers are answered.
-//! On a leader it also proposes an empty entry, whose delivery fails and stops the replica even if the group is idle.
-//! Another node then leads the group. On this node, the group's sales are down until the replica is rebuilt (`onsale
-//! ctl groups rebuild`) or the node restarts.
+//! The supervisor of a node's admission actors. It counts and logs their crashes.
 
 use std::sync::Arc;
 
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr, SupervisionEvent};
 
-use crate::mailbox::Begin;
 use crate::metrics::SaleMetrics;
 
 struct Supervisor {
@@ -23,23 +16,23 @@ pub(super) async fn spawn(metrics: Arc<SaleMetrics>) -> Result<ActorCell, SpawnE
 }
 
 impl Actor for Supervisor {
-    type Msg = Begin;
+    type Msg = ();
     type State = ();
     type Arguments = ();
 
-    async fn pre_start(&self, _: ActorRef<Begin>, (): ()) -> Result<(), ActorProcessingErr> {
+    async fn pre_start(&self, _: ActorRef<()>, (): ()) -> Result<(), ActorProcessingErr> {
         Ok(())
     }
 
     async fn handle_supervisor_evt(
         &self,
-        _: ActorRef<Begin>,
+        _: ActorRef<()>,
         event: SupervisionEvent,
         (): &mut (),
     ) -> Result<(), ActorProcessingErr> {
         if let SupervisionEvent::ActorFailed(_, why) = event {
             self.metrics.observe_actor_failed();
-            tracing::error!(%why, "an actor failed; a sale's replica will stop");
+            tracing::error!(%why, "an actor failed; it ran a waiting room's admission");
         }
         Ok(())
     }
