@@ -18,7 +18,7 @@ pub trait Archive: std::fmt::Debug + Send + Sync {
     /// which only `reopen` needs. Blocks.
     fn put(&self, state: Vec<u8>, resident: &[u8], cached: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>>;
 
-    /// Returns what this build of the program has stored for exactly this state, if it is intact. Blocks.
+    /// Returns what this version of the program has stored for exactly this state, if it is intact. Blocks.
     fn reopen(&self, _state: &[u8]) -> Option<Reopened> {
         None
     }
@@ -38,6 +38,14 @@ pub trait Archive: std::fmt::Debug + Send + Sync {
 pub trait ArchivedBytes: Send + Sync {
     /// Reads the stored bytes back. Blocks.
     fn read(&self) -> io::Result<Vec<u8>>;
+
+    /// Keeps an *attachment*: data that is derived from this state alone, and may be lost. `name` is one word. Blocks.
+    fn attach(&self, _name: &str, _bytes: Vec<u8>) {}
+
+    /// Returns an attachment of this state, if it is intact. Blocks.
+    fn attachment(&self, _name: &str) -> Option<Vec<u8>> {
+        None
+    }
 }
 
 /// A stored sale, with the summaries that `Archive::put` was given.

@@ -266,6 +266,33 @@ impl SaleHandle {
         value.flatten().ok_or(ReadFailure::Stopped)
     }
 
+    /// Returns a value that is derived from an archived sale, or `None` if the sale is not archived. Unless `decode`
+    /// accepts the attachment of this name, the sale is loaded temporarily, and `derive` returns the value and its new
+    /// attachment.
+    pub async fn read_attachment<T: Send + 'static>(
+        &self,
+        name: &'static str,
+        decode: impl FnOnce(&[u8]) -> Option<T> + Send + 'static,
+        derive: impl FnOnce(&Sale) -> (T, Vec<u8>) + Send + 'static,
+    ) -> Result<Option<T>, ReadFailure> {
+        let inspect = |owner: &mut Owner| Some((Arc::clone(owner.archived()?), owner.context.clone()));
+        let Some((archived, context)) = self.inspect(inspect).await? else {
+            return Ok(None);
+        };
+        let background = Arc::clone(&context.background);
+        let read = move || {
+            if let Some(value) = archived.stored.attachment(name).and_then(|bytes| decode(&bytes)) {
+                return Some(value);
+            }
+            let (sale, _layout) = archived.load(&context)?;
+            let (value, bytes) = derive(&sale);
+            archived.stored.attach(name, bytes);
+            Some(value)
+        };
+        let value = background.run_blocking_serially("load", read).await;
+        value.flatten().map(Some).ok_or(ReadFailure::Stopped)
+    }
+
     /// Returns the log level of the sale's last entry, without loading an archived sale.
     pub async fn level(&self) -> Result<Level, ReadFailure> {
         let level = |owner: &mut Owner| match owner.archived() {

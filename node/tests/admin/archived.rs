@@ -1,5 +1,7 @@
 //! The staff's reads over archived events: they find the same, and load only the events that concern them.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
 use crate::admin::client::until;
@@ -99,6 +101,47 @@ fn order_search_loads_only_the_archived_events_that_match() {
             (loads() - before <= 3).then_some(())
         });
     }
+}
+
+#[test]
+fn reports_after_a_restart_load_no_archived_event() {
+    let mut node = TestNode::start_with(|config| {
+        config.sale.archive_after_s = 1;
+        config.notifications.destinations.clear();
+    });
+    let path = create(&node, "Floor");
+    let hold = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"section": 0, "quantity": 2}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "CARD-1" });
+    node.post(&format!("{path}/counter/orders"), &order.to_string());
+    node.post(&format!("{path}/close"), "");
+    let reports = |node: &TestNode| {
+        ["accounting", "returning-buyers"].map(|name| {
+            until(name, || {
+                let reply = node.call("GET", &format!("/v1/reports/{name}"), "");
+                (reply.status == 200).then(|| reply.json()["rows"].clone())
+            })
+        })
+    };
+    let await_archived = |node: &TestNode| {
+        until("the event is archived", || (metric(node, "onsale_sale_resting") == 1).then_some(()));
+    };
+    let expected = reports(&node);
+    assert!(!expected[0].as_array().unwrap().is_empty());
+    // Background work may load or change the event, so that one attempt is not always enough.
+    until("a restarted node reports from the archive's files", || {
+        await_archived(&node);
+        for group in node.get("/v1/groups")["groups"].as_array().unwrap() {
+            node.call("POST", &format!("/v1/groups/{}/snapshot", group["group_id"]), "");
+        }
+        assert_eq!(reports(&node), expected);
+        node.local.kill(0);
+        node.local.restart(0).unwrap();
+        node.local.wait_ready(0, Duration::from_secs(60)).unwrap();
+        await_archived(&node);
+        let before = metric(&node, "onsale_sale_loads_total");
+        assert_eq!(reports(&node), expected);
+        (metric(&node, "onsale_sale_loads_total") == before).then_some(())
+    });
 }
 
 #[test]

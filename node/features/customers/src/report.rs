@@ -248,7 +248,7 @@ impl CustomerAdmin {
     async fn read_purchases<T: Send>(&self, share: &Share, read: fn(u64, &EventPurchases) -> T) -> Answer<Vec<T>> {
         let mut all = Vec::new();
         for replica in &share.events {
-            match self.node.summary(replica, EventPurchases::default()).await {
+            match self.node.lasting_summary(replica, EventPurchases::default()).await {
                 Ok(summary) => all.push(read(replica.id().0, &summary)),
                 Err(Refusal::Problem(problem)) if problem.is(Reason::SaleFrozen) => share.skip(replica.id()),
                 Err(refusal) => return Err(refusal),

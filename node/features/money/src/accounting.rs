@@ -181,7 +181,7 @@ impl MoneyAdmin {
                 return Ok(DailyRevenue::default());
             }
         }
-        let summary = self.node.summary(replica, DailySummary::new(self.node.zone(replica.id()))).await?;
+        let summary = self.node.lasting_summary(replica, DailySummary::new(self.node.zone(replica.id()))).await?;
         match summary.revenue(&parts) {
             Some(revenue) => Ok(revenue),
             None => self.walk_revenue(replica, parts).await,

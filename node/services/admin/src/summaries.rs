@@ -1,7 +1,7 @@
 //! Keeps the summaries from which reports are made, and brings one up to date when a report needs it.
 //!
-//! They are only in this node's memory, within a budget. A sale does no work for them while nobody asks, and a summary
-//! of an unchanged event is returned without waking its actor.
+//! They are in this node's memory, within a budget. A sale does no work for them while nobody asks, and a summary of an
+//! unchanged event is returned without waking its actor. The lasting ones of an archived event are also in the archive.
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
@@ -11,7 +11,7 @@ use onsale_actors::{SaleHandle, Sales};
 use onsale_api::call::Answer;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_reports::summary::Summary;
+use onsale_reports::summary::{LastingSummary, Summary};
 use onsale_units::lock;
 
 use crate::LocalNode;
@@ -72,6 +72,13 @@ impl Summaries {
     /// Replaces the value of this type. One that would take more than half of the budget is not kept.
     pub fn put<T: Send + Sync + 'static>(&self, id: SaleId, value: Arc<T>, size_bytes: usize) {
         lock(&self.values).put((TypeId::of::<T>(), id), value, size_bytes.saturating_add(ENTRY_BYTES));
+    }
+
+    fn keep<S: Summary>(&self, id: SaleId, copy: u64, applied_entries: u64, summary: S) -> Arc<S> {
+        let summary = Arc::new(summary);
+        let versioned = Versioned { copy, applied_entries, summary: Arc::clone(&summary) };
+        self.put(id, Arc::new(versioned), summary.size_bytes());
+        summary
     }
 
     fn copy_of(&self, sales: &Sales, id: SaleId) -> u64 {
@@ -140,10 +147,30 @@ impl LocalNode {
             (is_over, summary) = replica.peek(step).await.map_err(|failure| self.read_failed(failure))?;
             has_begun = true;
         }
-        let summary = Arc::new(summary);
-        let versioned = Versioned { copy, applied_entries, summary: Arc::clone(&summary) };
-        self.summaries.put(replica.id(), Arc::new(versioned), summary.size_bytes());
-        Ok(summary)
+        Ok(self.summaries.keep(replica.id(), copy, applied_entries, summary))
+    }
+
+    /// Like `summary`, but loads an archived event only if the archive lacks its summary, which it then stores there.
+    pub async fn lasting_summary<S: LastingSummary>(&self, replica: &SaleHandle, empty: S) -> Answer<Arc<S>> {
+        let (id, sales) = (replica.id(), &self.router().sales);
+        let (copy, applied_entries) = (self.summaries.copy_of(sales, id), replica.applied_entries());
+        let kept = self.summaries.get::<Versioned<S>>(id);
+        let is_kept = kept.is_some_and(|it| it.copy == copy && it.summary.has_settings_of(&empty));
+        if !is_kept && replica.is_archived() {
+            let (settings, mut summary) = (empty.clone(), empty.clone());
+            let decode = move |bytes: &[u8]| S::decode(bytes, &settings);
+            let derive = move |sale: &Sale| {
+                summary.begin(sale);
+                while !summary.step(sale, u32::MAX) {}
+                let bytes = summary.encode();
+                (summary, bytes)
+            };
+            let stored = replica.read_attachment(S::NAME, decode, derive).await;
+            if let Some(summary) = stored.map_err(|failure| self.read_failed(failure))? {
+                return Ok(self.summaries.keep(id, copy, applied_entries, summary));
+            }
+        }
+        self.summary(replica, empty).await
     }
 }
 

@@ -100,6 +100,11 @@ pub struct Revenue {
     pub provider_fees: i64,
 }
 
+onsale_core::stored!(
+    Revenue: tickets sales refunds tax ticket_income fee_income commission platform_discounts discounts voucher_change
+        provider_fees
+);
+
 impl AccountingQuery {
     pub fn period(&self) -> LocalPeriod {
         LocalPeriod { from: self.from.clone(), until: self.until.clone() }

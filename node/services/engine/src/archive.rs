@@ -6,17 +6,17 @@ pub mod business;
 mod files;
 pub mod order_filter;
 pub mod retention;
+mod tag_filter;
 pub mod vault;
 
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use std::{env, fs, io};
+use std::{fs, io};
 
 use onsale_actors::Sales;
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
-use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
 use onsale_core::ids::SaleId;
 use onsale_core::stored::Stored;
@@ -37,6 +37,9 @@ use crate::attention::Counts;
 use crate::privacy::MasterKeyFile;
 use crate::summary::SaleSummary;
 
+/// Raise this when the encoding or the meaning of a summary or an attachment changes. Files of another format are
+/// rebuilt. So are those of another release, which may derive other summaries from the same state.
+const FORMAT: u32 = 1;
 /// The longest pause between two rounds of visits to the sales. An archived event that was loaded for a read is
 /// offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
@@ -60,6 +63,8 @@ pub struct ArchiveSummary {
     pub revenue_period_ms: RangeInclusive<u64>,
     /// The times of the first and the last payment at a counter.
     pub till_period_ms: Option<(u64, u64)>,
+    /// The term of the last forced takeover that the event has been checked for.
+    pub(crate) takeover_term: u64,
     business: Option<Arc<Business>>,
 }
 
@@ -75,7 +80,7 @@ impl ArchiveSummary {
     }
 }
 
-/// Only the build of the program that wrote a summary reads it, so its encoding may change freely.
+/// A change of this encoding needs a new `FORMAT`.
 impl Stored for ArchiveSummary {
     fn put(&self, out: &mut Vec<u8>) {
         self.sale.clone().add_to(Event::default()).encode_to_vec().put(out);
@@ -86,6 +91,7 @@ impl Stored for ArchiveSummary {
         self.vault.put(out);
         self.revenue_period_ms.clone().into_inner().put(out);
         self.till_period_ms.put(out);
+        self.takeover_term.put(out);
         self.business.put(out);
     }
 
@@ -99,17 +105,9 @@ impl Stored for ArchiveSummary {
             vault: Stored::take(bytes)?,
             revenue_period_ms: u64::take(bytes)?..=u64::take(bytes)?,
             till_period_ms: Stored::take(bytes)?,
+            takeover_term: Stored::take(bytes)?,
             business: Stored::take(bytes)?,
         })
-    }
-}
-
-/// Identifies this build of the program by its version and its file. If that is unknown, no other process has the ID.
-fn build_id() -> io::Result<u64> {
-    let file = env::current_exe().and_then(fs::metadata).and_then(|it| Ok((it.len(), it.modified()?)));
-    match file {
-        Ok(file) => Ok(xxh3_64(format!("{} {file:?}", env!("CARGO_PKG_VERSION")).as_bytes())),
-        Err(_) => random().map(u64::from_le_bytes).map_err(io::Error::other),
     }
 }
 
@@ -120,9 +118,10 @@ pub struct DirectoryArchive {
 }
 
 impl DirectoryArchive {
-    /// Opens a directory for this process's exclusive use, and keeps the files that this build has left there.
+    /// Opens a directory for this process's exclusive use, and keeps the files that this version has left there.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        Ok(DirectoryArchive { directory: Directory::open(path, build_id()?)?, master: Arc::default() })
+        let version = xxh3_64(format!("{} {FORMAT}", env!("CARGO_PKG_VERSION")).as_bytes());
+        Ok(DirectoryArchive { directory: Directory::open(path, version)?, master: Arc::default() })
     }
 
     /// Deletes the directory of a node that no longer archives events.
@@ -185,6 +184,7 @@ impl Archive for DirectoryArchive {
             vault: VaultSummary::of(sale.vault()).with_mirror(sale),
             revenue_period_ms: sale.revenue_period_ms(),
             till_period_ms: till_times().min().zip(till_times().max()),
+            takeover_term: sale.protocol().takeover_term,
         };
         CachedSummary {
             content: Box::new(content),

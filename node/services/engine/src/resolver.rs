@@ -106,7 +106,7 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
         discrepancies: sale.protocol().discrepancies.len(),
     };
     // An archived sale has nothing pending, but may know what a takeover has lost. A restore sets the term to 1.
-    let archived = move |_: &ArchiveSummary| (term <= 1).then(Reading::default);
+    let archived = move |it: &ArchiveSummary| (term <= it.takeover_term.max(1)).then(Reading::default);
     let Ok(Ok(mut reading)) = timeout(READ_TIMEOUT, actor.read_or_cached(read, archived)).await else {
         return last;
     };

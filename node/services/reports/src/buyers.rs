@@ -9,11 +9,12 @@ use onsale_api::table::Kind::{Count, Text};
 use onsale_api::table::{Cell, Column, Row};
 use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 use onsale_core::order::OrderState;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_engine::recommend::Pseudonym;
 use serde::{Deserialize, Serialize};
 
-use crate::summary::Summary;
+use crate::summary::{LastingSummary, Summary};
 
 pub const COLUMNS: [Column; 4] = [
     Column::new("pseudonym", Text),
@@ -44,7 +45,7 @@ pub struct Stamp {
     epoch: u32,
     placed: u32,
     changed: u32,
-    cancelled: usize,
+    cancelled: u64,
     contacts_stored: u32,
     contacts_left: u32,
     shares_buyers: bool,
@@ -58,6 +59,9 @@ pub struct EventPurchases {
     pub has_contacts: bool,
     unread: Range<u32>,
 }
+
+onsale_core::stored!(Purchase: contact partner buyer tickets);
+onsale_core::stored!(Stamp: epoch placed changed cancelled contacts_stored contacts_left shares_buyers);
 
 impl Purchase {
     /// Returns `None` for an order that is cancelled or anonymous, or whose buyer has been erased.
@@ -76,6 +80,19 @@ impl Purchase {
     }
 }
 
+impl LastingSummary for EventPurchases {
+    const NAME: &'static str = "purchases";
+
+    fn encode(&self) -> Vec<u8> {
+        ((self.stamp, self.has_contacts), Arc::clone(&self.purchases)).to_bytes()
+    }
+
+    fn decode(bytes: &[u8], _: &EventPurchases) -> Option<EventPurchases> {
+        let ((stamp, has_contacts), purchases) = <((Stamp, bool), Arc<Vec<Purchase>>)>::from_bytes(bytes)?;
+        Some(EventPurchases { stamp, purchases, has_contacts, unread: Range::default() })
+    }
+}
+
 impl Summary for EventPurchases {
     fn begin(&mut self, sale: &Sale) {
         let end = sale.feed_end();
@@ -83,7 +100,7 @@ impl Summary for EventPurchases {
             epoch: end.epoch,
             placed: end.placed,
             changed: end.changed,
-            cancelled: sale.counts().orders_cancelled,
+            cancelled: sale.counts().orders_cancelled as u64,
             contacts_stored: sale.vault().total_stored(),
             contacts_left: sale.vault().live_count(),
             shares_buyers: sale.rules().shared_buyers,

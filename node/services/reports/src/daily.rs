@@ -10,10 +10,11 @@ use std::sync::Arc;
 use onsale_api::accounting::{DailyRevenue, Revenue};
 use onsale_api::time_zone::Zone;
 use onsale_core::orders::payments::Currency;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 
 use crate::revenue::{Days, add_line, add_revenue, into_daily_revenue, local_day, overlaps};
-use crate::summary::{Position, Summary};
+use crate::summary::{LastingSummary, Position, Summary};
 
 const BLOCK_SIZE: u32 = 128;
 /// A [`Day`] with its map of tax rates.
@@ -36,6 +37,8 @@ struct Day {
     currency: Currency,
     revenue: Revenue,
 }
+
+onsale_core::stored!(Day: first_ms last_ms currency revenue);
 
 impl DailySummary {
     pub fn new(zone: Zone) -> DailySummary {
@@ -82,6 +85,29 @@ impl DailySummary {
             add_line(&mut day.revenue, line);
         });
         days.into_values().collect()
+    }
+}
+
+impl LastingSummary for DailySummary {
+    const NAME: &'static str = "days";
+
+    fn encode(&self) -> Vec<u8> {
+        let mut out = self.zone.name().to_owned().to_bytes();
+        self.position.put(&mut out);
+        self.blocks.put(&mut out);
+        self.unread.put(&mut out);
+        out
+    }
+
+    fn decode(mut bytes: &[u8], empty: &DailySummary) -> Option<DailySummary> {
+        let zone = String::take(&mut bytes)?;
+        let summary = DailySummary {
+            zone: empty.zone.clone(),
+            position: Stored::take(&mut bytes)?,
+            blocks: Stored::take(&mut bytes)?,
+            unread: Stored::take(&mut bytes)?,
+        };
+        (zone == empty.zone.name() && bytes.is_empty()).then_some(summary)
     }
 }
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use onsale_core::orders::OrderCursor;
+use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::event::clock_offsets::ClockOffsets;
 use onsale_domain::money::ledger::{Cause, Posting};
@@ -27,6 +28,19 @@ pub trait Summary: Clone + Send + Sync + 'static {
     }
 }
 
+/// A summary that is stored with an archived event, because a report needs it for many events at once. A change of its
+/// encoding or its meaning needs a new `FORMAT` in `engine::archive`.
+pub trait LastingSummary: Summary {
+    /// One word, which no other summary has.
+    const NAME: &'static str;
+
+    /// Encodes a summary whose update is over.
+    fn encode(&self) -> Vec<u8>;
+
+    /// Returns `None` unless the bytes are a summary with the settings of `empty`.
+    fn decode(bytes: &[u8], empty: &Self) -> Option<Self>;
+}
+
 /// How far a sale's orders and ledger had come at some time.
 #[derive(Clone, Default)]
 pub(crate) struct Position {
@@ -36,6 +50,29 @@ pub(crate) struct Position {
     /// These two apply to all earlier orders.
     clock_offsets: Arc<ClockOffsets>,
     currency: Option<String>,
+}
+
+impl Stored for Position {
+    fn put(&self, out: &mut Vec<u8>) {
+        let Position { orders: OrderCursor { epoch, placed, changed }, postings, cancelled, clock_offsets, currency } =
+            self;
+        for number in [epoch, placed, changed, postings] {
+            number.put(out);
+        }
+        (*cancelled as u64).put(out);
+        clock_offsets.put(out);
+        currency.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Position> {
+        Some(Position {
+            orders: OrderCursor { epoch: u32::take(bytes)?, placed: u32::take(bytes)?, changed: u32::take(bytes)? },
+            postings: Stored::take(bytes)?,
+            cancelled: usize::try_from(u64::take(bytes)?).ok()?,
+            clock_offsets: Stored::take(bytes)?,
+            currency: Stored::take(bytes)?,
+        })
+    }
 }
 
 impl Position {

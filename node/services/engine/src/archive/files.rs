@@ -1,8 +1,10 @@
 //! Stores archived events with their summaries in encrypted files, which outlive the process.
 //!
-//! A file's name and key are derived from the event's whole state, the master key and the program's build. Only a
+//! A file's name and key are derived from the event's whole state, the master key and the program's version. Only a
 //! reader who already has that state, from a snapshot, can find and open the file. So a stale or foreign file is never
 //! taken for the current one, and a file with erased data is unreadable once the old snapshot and log are gone.
+//!
+//! An attachment is a file with the same key and the same name, except for its extension. Both are pruned together.
 //!
 //! No snapshot refers to a file, so files are not synced. One that is missing or damaged is written again.
 
@@ -21,12 +23,15 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::privacy::MasterKeys;
 
+const EXTENSION: &str = "sealed";
+
 #[derive(Debug)]
 pub struct Directory {
     path: PathBuf,
-    /// Identifies the program's build, and starts the name of every file.
-    build: String,
+    /// Identifies the program's version, and starts the name of every file.
+    version: String,
     next_draft: AtomicU64,
+    /// By name, without the extension.
     files: Mutex<BTreeMap<String, Usage>>,
 }
 
@@ -54,9 +59,9 @@ impl Usage {
 }
 
 impl Directory {
-    /// Deletes unfinished files and those of other builds, which may have summarised events differently.
-    pub fn open(path: &Path, build: u64) -> io::Result<Directory> {
-        let (build, mut files) = (format!("{build:016x}"), BTreeMap::new());
+    /// Deletes unfinished files and those of other versions, which may have summarised events differently.
+    pub fn open(path: &Path, version: u64) -> io::Result<Directory> {
+        let (version, mut files) = (format!("{version:016x}"), BTreeMap::new());
         let entries = match fs::read_dir(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             entries => Some(entries?),
@@ -64,29 +69,26 @@ impl Directory {
         for entry in entries.into_iter().flatten() {
             let entry = entry?;
             match entry.file_name().into_string() {
-                Ok(name) if name.starts_with(&build) => {
-                    files.insert(name, Usage::default());
+                Ok(name) if name.starts_with(&version) => {
+                    files.insert(stem(&name).to_owned(), Usage::default());
                 }
                 _ => remove(&entry.path()),
             }
         }
-        Ok(Directory { path: path.to_owned(), build, next_draft: AtomicU64::new(1), files: Mutex::new(files) })
+        Ok(Directory { path: path.to_owned(), version, next_draft: AtomicU64::new(1), files: Mutex::new(files) })
     }
 
     pub fn put(&self, master: Option<&MasterKeys>, state: Vec<u8>, summaries: &[u8]) -> io::Result<File> {
         let (name, secret) = self.name_and_secret(master, &state);
-        let path = self.path.join(&name);
+        let path = self.path.join(&name).with_extension(EXTENSION);
         // Hold the name first, so that pruning cannot delete the new file.
         let holder = lock(&self.files).entry(name).or_default().hold();
         let file = File { path, secret, state_len: state.len(), _holder: holder };
 
-        let (mut bytes, nonce) = (state, random::<NONCE_LEN>().map_err(io::Error::other)?);
+        let mut bytes = state;
         bytes.reserve_exact(summaries.len() + AES_256_GCM.tag_len() + NONCE_LEN);
         bytes.extend_from_slice(summaries);
-        let sealed =
-            file.key()?.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut bytes);
-        sealed.map_err(|_| io::Error::other("the event is too large to encrypt"))?;
-        bytes.extend_from_slice(&nonce);
+        let bytes = file.encrypt(EXTENSION, bytes)?;
 
         // Another holder may be reading a file of this name, so it is replaced in one step.
         let draft = self.path.join(format!("draft-{}", self.next_draft.fetch_add(1, Ordering::Relaxed)));
@@ -100,8 +102,9 @@ impl Directory {
     pub fn reopen(&self, master: Option<&MasterKeys>, state: &[u8]) -> Option<(File, Vec<u8>)> {
         let (name, secret) = self.name_and_secret(master, state);
         let holder = lock(&self.files).get_mut(&name)?.hold();
-        let file = File { path: self.path.join(name), secret, state_len: state.len(), _holder: holder };
-        let contents = file.decrypt();
+        let path = self.path.join(name).with_extension(EXTENSION);
+        let file = File { path, secret, state_len: state.len(), _holder: holder };
+        let contents = file.decrypt(EXTENSION);
         let contents = contents.inspect_err(|error| tracing::warn!(%error, "rebuilding the file of an archived event"));
         let summaries = contents.ok()?.strip_prefix(state)?.to_vec();
         Some((file, summaries))
@@ -109,19 +112,33 @@ impl Directory {
 
     /// Deletes the files that have had no holder since the last call. The delay lets a stopping node keep them.
     pub fn prune(&self) {
-        let mut stale = Vec::new();
+        let mut stale = BTreeMap::<String, Vec<PathBuf>>::new();
         for (name, usage) in lock(&self.files).iter_mut() {
             if usage.is_stale {
-                stale.push(name.clone());
+                stale.insert(name.clone(), Vec::new());
             }
             usage.is_stale = Arc::strong_count(&usage.holders) == 1;
         }
-        for name in stale {
-            // The lock keeps others from holding the name until its file is gone.
+        if stale.is_empty() {
+            return;
+        }
+        // If the directory cannot be listed, the next call tries again.
+        let Ok(entries) = fs::read_dir(&self.path).and_then(|it| it.collect::<io::Result<Vec<_>>>()) else {
+            return;
+        };
+        for entry in entries {
+            if let Some(paths) = stale.get_mut(stem(&entry.file_name().to_string_lossy())) {
+                paths.push(entry.path());
+            }
+        }
+        for (name, paths) in stale {
+            // The lock keeps others from holding the name until its files are gone.
             let mut files = lock(&self.files);
             if files.get(&name).is_some_and(|it| it.is_stale) {
                 files.remove(&name);
-                remove(&self.path.join(name));
+                for path in &paths {
+                    remove(path);
+                }
             }
         }
     }
@@ -132,11 +149,15 @@ impl Directory {
         let key = master.map_or([0; 32], |it| it.derive_current("archive", &[]));
         let (key, hash) = (hmac::Key::new(hmac::HMAC_SHA256, &key), xxh3_128(state));
         let derive = |purpose: &str| -> [u8; 32] {
-            let tag = hmac::sign(&key, format!("{purpose} {} {hash:032x}", self.build).as_bytes());
+            let tag = hmac::sign(&key, format!("{purpose} {} {hash:032x}", self.version).as_bytes());
             std::array::from_fn(|at| tag.as_ref()[at])
         };
-        (format!("{}-{}.sealed", self.build, hex::encode(&derive("name")[..16])), derive("key"))
+        (format!("{}-{}", self.version, hex::encode(&derive("name")[..16])), derive("key"))
     }
+}
+
+fn stem(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(stem, _)| stem)
 }
 
 fn remove(path: &Path) {
@@ -151,13 +172,25 @@ impl File {
         key.map(LessSafeKey::new).map_err(|_| io::Error::other("the key has the wrong length"))
     }
 
-    /// Returns the state, followed by the summaries.
-    fn decrypt(&self) -> io::Result<Vec<u8>> {
-        let with_path = |reason: &dyn std::fmt::Display| io::Error::other(format!("{}: {reason}", self.path.display()));
+    /// Returns the contents of the file with this extension. No file with another one accepts them.
+    fn encrypt(&self, extension: &str, mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+        let nonce = random::<NONCE_LEN>().map_err(io::Error::other)?;
+        let aad = Aad::from(extension.as_bytes());
+        let sealed = self.key()?.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), aad, &mut bytes);
+        sealed.map_err(|_| io::Error::other("the event is too large to encrypt"))?;
+        bytes.extend_from_slice(&nonce);
+        Ok(bytes)
+    }
+
+    /// Reads the file with this extension: an attachment, or the state followed by the summaries.
+    fn decrypt(&self, extension: &str) -> io::Result<Vec<u8>> {
+        let path = self.path.with_extension(extension);
+        let with_path = |reason: &dyn std::fmt::Display| io::Error::other(format!("{}: {reason}", path.display()));
         let damaged = || with_path(&"the file is damaged");
-        let mut bytes = fs::read(&self.path).map_err(|error| with_path(&error))?;
+        let mut bytes = fs::read(&path).map_err(|error| with_path(&error))?;
         let (sealed, nonce) = bytes.split_last_chunk_mut::<NONCE_LEN>().ok_or_else(damaged)?;
-        let opened = self.key()?.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::empty(), sealed);
+        let aad = Aad::from(extension.as_bytes());
+        let opened = self.key()?.open_in_place(Nonce::assume_unique_for_key(*nonce), aad, sealed);
         let len = opened.map_err(|_| damaged())?.len();
         bytes.truncate(len);
         Ok(bytes)
@@ -166,9 +199,21 @@ impl File {
 
 impl ArchivedBytes for File {
     fn read(&self) -> io::Result<Vec<u8>> {
-        let mut bytes = self.decrypt()?;
+        let mut bytes = self.decrypt(EXTENSION)?;
         bytes.truncate(self.state_len);
         Ok(bytes)
+    }
+
+    fn attach(&self, name: &str, bytes: Vec<u8>) {
+        // A partly written file counts as damaged.
+        let written = self.encrypt(name, bytes).and_then(|bytes| fs::write(self.path.with_extension(name), bytes));
+        if let Err(error) = written {
+            tracing::debug!(%error, "cannot store a summary of an archived event; it will be made again");
+        }
+    }
+
+    fn attachment(&self, name: &str) -> Option<Vec<u8>> {
+        self.decrypt(name).ok()
     }
 }
 
@@ -189,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn file_outlives_a_restart_but_opens_only_for_its_state_key_and_build() {
+    fn file_outlives_a_restart_but_opens_only_for_its_state_key_and_version() {
         let root = tempfile::tempdir().unwrap();
         let (dir, master) = (root.path(), MasterKeys::unlock(&[[1; 32], [2; 32]], None).unwrap());
         let path = leave_file(dir, Some(&master));
@@ -232,6 +277,35 @@ mod tests {
         directory.put(None, STATE.to_vec(), SUMMARIES).unwrap();
         assert_eq!(directory.reopen(None, STATE).unwrap().1, SUMMARIES);
         assert_eq!(paths(root.path()), [path]);
+    }
+
+    #[test]
+    fn attachment_lives_and_ends_with_its_state() {
+        let root = tempfile::tempdir().unwrap();
+        let (dir, days) = (root.path(), b"seven days of revenue");
+        let first = Directory::open(dir, 1).unwrap().put(None, STATE.to_vec(), SUMMARIES).unwrap();
+        assert_eq!(first.attachment("days"), None);
+        first.attach("days", days.to_vec());
+        let path = first.path.with_extension("days");
+        assert!(!fs::read(&path).unwrap().windows(days.len()).any(|it| it == days));
+
+        let directory = Directory::open(dir, 1).unwrap();
+        let (file, _) = directory.reopen(None, STATE).unwrap();
+        let other = directory.put(None, b"another state".to_vec(), SUMMARIES).unwrap();
+        directory.prune();
+        directory.prune();
+        assert_eq!(file.attachment("days"), Some(days.to_vec()));
+        for (holder, name) in [(&file, "buyers"), (&other, "days")] {
+            fs::copy(&path, holder.path.with_extension(name)).unwrap();
+            assert_eq!(holder.attachment(name), None, "{name}");
+        }
+        fs::write(&path, "damaged").unwrap();
+        assert_eq!(file.attachment("days"), None);
+
+        drop((file, other));
+        directory.prune();
+        directory.prune();
+        assert!(paths(dir).is_empty());
     }
 
     #[test]

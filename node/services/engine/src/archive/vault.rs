@@ -1,7 +1,6 @@
 //! Summarises an archived event's vault, its store of encrypted personal records (envelopes), so that most searches
 //! need not load the event.
 
-use onsale_api::sets::set_of;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored;
 use onsale_domain::Sale;
@@ -9,7 +8,7 @@ use onsale_domain::customers::Mirror;
 use onsale_domain::orders::vault::{Tag, Tags, Vault};
 use onsale_log::peer::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
-use super::arrays;
+use super::tag_filter::TagFilter;
 
 /// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;
@@ -24,8 +23,7 @@ pub struct VaultSummary {
     has_taken_any: bool,
     /// Whether any name is tagged only as it was typed, without a normalised (folded) tag.
     has_unfolded: bool,
-    /// The low bits of all search tags, sorted. Tags are keyed hashes, so collisions are rare.
-    tags: Box<[u32]>,
+    tags: TagFilter,
     /// The state of the organiser's copy of this event's contacts, once that copy is up to date.
     pub(crate) mirror: Mirror,
     pub(crate) has_unfiled_invoices: bool,
@@ -33,13 +31,12 @@ pub struct VaultSummary {
 
 impl VaultSummary {
     pub fn of(vault: &Vault) -> VaultSummary {
-        let tags = set_of(vault.tags().map(|tag| tag as u32));
         VaultSummary {
             master: vault.master(),
             by_key: Vec::from_iter(vault.counts_by_master_key().clone()),
             has_taken_any: vault.total_stored() > 0,
             has_unfolded: vault.tagged(Tags::UNFOLDED, 0).next().is_some(),
-            tags: tags.into_iter().collect(),
+            tags: TagFilter::new(vault.tags()),
             mirror: Mirror::default(),
             has_unfiled_invoices: false,
         }
@@ -52,7 +49,7 @@ impl VaultSummary {
     }
 
     pub(crate) fn may_have(&self, tag: Tag) -> bool {
-        self.tags.binary_search(&(tag as u32)).is_ok()
+        self.tags.may_have(tag)
     }
 
     /// Answers a search that is certain to find nothing. Returns `None` if the event has to be loaded to answer it.
@@ -83,7 +80,7 @@ impl Stored for VaultSummary {
         self.by_key.put(out);
         self.has_taken_any.put(out);
         self.has_unfolded.put(out);
-        arrays::put_numbers(&self.tags, out);
+        self.tags.put(out);
         self.mirror.put(out);
         self.has_unfiled_invoices.put(out);
     }
@@ -94,7 +91,7 @@ impl Stored for VaultSummary {
             by_key: Stored::take(bytes)?,
             has_taken_any: Stored::take(bytes)?,
             has_unfolded: Stored::take(bytes)?,
-            tags: arrays::take_numbers(bytes)?,
+            tags: Stored::take(bytes)?,
             mirror: Stored::take(bytes)?,
             has_unfiled_invoices: Stored::take(bytes)?,
         })
