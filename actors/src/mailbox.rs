@@ -1,7 +1,9 @@
 //! An actor's bounded message queue, with one wake-up for everything that is waiting.
 //!
-//! Commands, log entries, reads and barriers share one queue, so a read never overtakes a log entry. *Notes* use a
-//! second queue that never blocks, for events whose number is bounded elsewhere, such as proposal results and ticks.
+//! ractor's own mailbox is unbounded, and costs an allocation and a poll of all its ports per message. So it carries
+//! only the message that starts the loop which drains this queue. Commands, log entries, reads and barriers share one
+//! queue, so a read never overtakes a log entry. *Notes* use a second queue that never blocks, for events whose number
+//! is bounded elsewhere, such as proposal results and ticks.
 //!
 //! A message that no caller waits for, such as a log entry on a follower, can be *deferred*. The first one after an
 //! idle period wakes the actor. Later ones wait until their total weight reaches a threshold, another message wakes the

@@ -1,7 +1,7 @@
 //! The actor that owns one sale.
 //!
 //! Other code uses only the cloneable [`SaleHandle`]. `owner` holds the state and handles messages, and `actor` runs it
-//! in a task. A command passes through `collect` (batching), `in_flight` (replication), `apply` and `responder`.
+//! under ractor. A command passes through `collect` (batching), `in_flight` (replication), `apply` and `responder`.
 
 mod active;
 mod actor;

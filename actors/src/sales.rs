@@ -1,4 +1,4 @@
-//! All sales on a node: their registry, their groups' state machines and the timer that ticks them.
+//! All sales on a node: their registry, their groups' state machines, their supervisor and the timer that ticks them.
 
 mod arrival;
 pub(crate) mod budget;
@@ -7,7 +7,7 @@ pub(crate) mod level;
 mod machine;
 mod registry;
 mod snapshot;
-mod supervisor;
+pub(crate) mod supervisor;
 pub mod sweep;
 
 use std::collections::BTreeMap;

@@ -1,15 +1,12 @@
-//! Runs a sale's actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
+//! Runs a sale as a ractor actor: startup, shutdown, and the loop that handles its queued messages in *rounds*.
 //!
 //! The `Owner` holds the sale's state and handles each message. *Notes* are ticks and proposal results, which have
 //! their own queue. A sale is *frozen* after a panic in its logic, and *archived* once it has been offloaded from
 //! memory.
 //!
-//! The actor is one small task, because a node has one for every event of its history. The domain logic cannot crash
-//! it, because `apply` catches those panics. A crash is therefore a bug in the actor itself. Its state cannot be
-//! trusted, so it is not restarted: its mailbox closes and its callers are answered. On a leader it also proposes an
-//! empty entry, whose delivery fails and stops the replica even if the group is idle. Another node then leads the
-//! group. On this node, the group's sales are down until the replica is rebuilt (`onsale ctl groups rebuild`) or the
-//! node restarts.
+//! An archived sale is *dormant*: it has no ractor actor, and one plain task serves its mailbox. The `Worker` moves
+//! between the two once it has handled the messages with which the sale was archived or loaded. The mailbox stays the
+//! same and remembers a wake-up or a stop, so senders notice nothing.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -21,6 +18,8 @@ use onsale_cluster::group::Group;
 use onsale_core::change::Change;
 use onsale_core::ids::{Revision, SaleId};
 use onsale_domain::Sale;
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::change_log::ChangeLog;
@@ -35,6 +34,7 @@ use crate::admission::AdmissionRates;
 use crate::leader_task::LeaderTasks;
 use crate::mailbox::{Inbox, Mailbox};
 use crate::sales::level::GroupLevel;
+use crate::sales::supervisor::report_crash;
 use crate::size::Size;
 
 pub(crate) struct SpawnArgs {
@@ -52,10 +52,30 @@ pub(crate) enum Origin {
     Moved(Box<Sale>, Vec<Change>),
 }
 
+struct SaleActor;
+
+/// The only ractor message. It starts the loop that drains the mailbox.
+struct Begin;
+
+/// Holds the worker until `Begin` moves it into its own task. Without the box, every future that it passes through
+/// would reserve room for it, in each of thousands of actors.
+type ActorState = Option<Box<Worker>>;
+
 struct Worker {
     owner: Owner,
     inbox: Inbox<Message, Note>,
     rounds: u32,
+    supervisor: ActorCell,
+}
+
+/// Aborts the worker's task on drop. The worker has its own task so that a wake-up polls only the mailbox, and not
+/// ractor's ports and supervision.
+struct WorkerTask(JoinHandle<Option<Box<Worker>>>);
+
+impl Drop for WorkerTask {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
 }
 
 /// The number of messages after which the actor yields.
@@ -82,8 +102,13 @@ thread_local! {
     static CHANGES: Cell<Vec<Change>> = const { Cell::new(Vec::new()) };
 }
 
-/// Starts the actor of a sale, which runs until its mailbox is stopped.
-pub(crate) fn spawn(args: SpawnArgs, context: SaleContext, group: Arc<dyn Group>) -> SaleHandle {
+/// Starts the actor of a sale under its supervisor, or leaves an archived sale dormant.
+pub(crate) async fn spawn(
+    args: SpawnArgs,
+    context: SaleContext,
+    group: Arc<dyn Group>,
+    supervisor: ActorCell,
+) -> Result<SaleHandle, SpawnErr> {
     let SpawnArgs { id, creation, applied_index, level, origin } = args;
     let mut recent = Vec::new();
     let group_index = onsale_map::index_in_group(applied_index);
@@ -168,9 +193,44 @@ pub(crate) fn spawn(args: SpawnArgs, context: SaleContext, group: Arc<dyn Group>
         changes: Vec::new(),
     };
     owner.publish_residence(Some(&owner.state));
-    let worker = Box::new(Worker { owner, inbox: Inbox::default(), rounds: 0 });
-    tokio::spawn(supervise(worker));
-    SaleHandle { shared }
+    let worker = Box::new(Worker { owner, inbox: Inbox::default(), rounds: 0, supervisor });
+    if worker.owner.state.is_archived() {
+        passivate(worker);
+    } else {
+        activate(worker).await?;
+    }
+    Ok(SaleHandle { shared })
+}
+
+/// Hands a loaded sale to a new actor. A failure drops the worker, which stops the sale.
+async fn activate(worker: Box<Worker>) -> Result<(), SpawnErr> {
+    let supervisor = worker.supervisor.clone();
+    // The actor is unnamed, because ractor's registry is global and simulated nodes share a process.
+    let (actor, _joined) = Actor::spawn_linked(None, SaleActor, Some(worker), supervisor).await?;
+    // This fails only if the actor has already stopped.
+    let _ = actor.cast(Begin);
+    Ok(())
+}
+
+/// Hands an archived sale to a plain task, which runs until the sale is loaded or leaves this node.
+fn passivate(worker: Box<Worker>) {
+    let metrics = Arc::clone(&worker.owner.context.metrics);
+    tokio::spawn(async move {
+        let loaded = match AssertUnwindSafe(run(worker)).catch_unwind().await {
+            Ok(Some(loaded)) => loaded,
+            Ok(None) => return,
+            Err(panic) => {
+                let message = panic.downcast_ref::<String>().map(String::as_str);
+                let why = message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
+                report_crash(&metrics, &why);
+                return;
+            }
+        };
+        // Without the box, every dormant task would reserve room for ractor's startup.
+        if let Err(error) = Box::pin(activate(loaded)).await {
+            report_crash(&metrics, &error);
+        }
+    });
 }
 
 /// A small sale retains fewer changes, because a watcher can cheaply reload all of its seats.
@@ -184,18 +244,41 @@ fn change_log_capacity(state: &State, changes_max: usize) -> usize {
     (seats * CHANGES_PER_SEAT).max(CHANGES_MIN).min(changes_max)
 }
 
-/// Runs the worker, and reports it if it crashes.
-async fn supervise(worker: Box<Worker>) {
-    let metrics = Arc::clone(&worker.owner.context.metrics);
-    if let Err(panic) = AssertUnwindSafe(run(worker)).catch_unwind().await {
-        let message = panic.downcast_ref::<String>().map(String::as_str);
-        let why = message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic");
-        metrics.observe_actor_failed();
-        tracing::error!(%why, "an actor failed; a sale's replica will stop");
+impl Actor for SaleActor {
+    type Msg = Begin;
+    type State = ActorState;
+    type Arguments = ActorState;
+
+    async fn pre_start(&self, _: ActorRef<Begin>, state: ActorState) -> Result<ActorState, ActorProcessingErr> {
+        Ok(state)
+    }
+
+    /// Runs the worker until the sale is archived or leaves this node.
+    async fn handle(&self, actor: ActorRef<Begin>, _: Begin, state: &mut ActorState) -> Result<(), ActorProcessingErr> {
+        let Some(worker) = state.take() else {
+            return Ok(());
+        };
+        let mut task = WorkerTask(tokio::spawn(run(worker)));
+        match (&mut task.0).await {
+            Ok(archived) => {
+                if let Some(worker) = archived {
+                    passivate(worker);
+                }
+                actor.stop(None);
+                Ok(())
+            }
+            Err(error) => match error.try_into_panic() {
+                Ok(panic) => std::panic::resume_unwind(panic),
+                Err(cancelled) => Err(cancelled.into()),
+            },
+        }
     }
 }
 
-async fn run(mut worker: Box<Worker>) {
+/// Serves the mailbox. Returns the worker, with an empty inbox, once its sale has been archived or loaded. Returns
+/// `None` if the sale has stopped.
+async fn run(mut worker: Box<Worker>) -> Option<Box<Worker>> {
+    let was_archived = worker.owner.state.is_archived();
     let shared = Arc::clone(&worker.owner.shared);
     while shared.mailbox.wait().await {
         worker.owner.prefetch();
@@ -210,7 +293,11 @@ async fn run(mut worker: Box<Worker>) {
         if let Some(commands) = worker.owner.commands_awaited() {
             shared.mailbox.set_wake_threshold(commands);
         }
+        if worker.owner.state.is_archived() != was_archived {
+            return Some(worker);
+        }
     }
+    None
 }
 
 impl Drop for Worker {
@@ -239,7 +326,7 @@ impl Drop for Worker {
 
 /// Handles up to one round of messages from the inbox. Returns whether any remain.
 fn run_round(worker: &mut Worker) -> bool {
-    let Worker { owner, inbox, rounds } = worker;
+    let Worker { owner, inbox, rounds, .. } = worker;
     let is_timed = rounds.is_multiple_of(TIMED_EVERY);
     *rounds = rounds.wrapping_add(1);
     let has_waiting_room = owner.has_waiting_room();

@@ -428,7 +428,10 @@ impl GroupSales {
     }
 
     async fn spawn_sale(&self, registry: &mut Registry, args: SpawnArgs) -> Result<(), MachineError> {
-        let handle = spawn(args, self.sales.context.clone(), Arc::clone(&self.handle));
+        let context = self.sales.context.clone();
+        let supervisor = self.sales.supervisor.clone();
+        let handle =
+            spawn(args, context, Arc::clone(&self.handle), supervisor).await.map_err(|_| MachineError::Stopped)?;
         if let Some(term) = self.sales_term(registry) {
             handle.set_leader_term(Some(term)).await?;
         }

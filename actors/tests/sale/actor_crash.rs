@@ -37,7 +37,7 @@ fn record(key: IdempotencyKey, hold: u128) -> Vec<u8> {
 }
 
 /// Submits an expired call, so that the actor panics when it reports the missed deadline.
-fn inject_crash(node: &TestNode, sale: &SaleHandle) {
+pub fn inject_crash(node: &TestNode, sale: &SaleHandle) {
     let calls = Calls {
         records: record(node.key(), 99).into(),
         call_ids: [0].into_iter().collect(),
@@ -48,7 +48,7 @@ fn inject_crash(node: &TestNode, sale: &SaleHandle) {
     assert!(sale.submit(calls).is_ok());
 }
 
-async fn wait_for_crash(node: &TestNode) {
+pub async fn wait_for_crash(node: &TestNode) {
     let counted = async {
         while node.metric("onsale_sale_actors_failed_total") == 0.0 {
             // Deadline checks are scheduled by the node's clock.
@@ -60,7 +60,7 @@ async fn wait_for_crash(node: &TestNode) {
     result.expect("is counted");
 }
 
-async fn wait_for_stop(node: &TestNode) {
+pub async fn wait_for_stop(node: &TestNode) {
     let mut stopped = node.group.stopped.subscribe();
     let stopped = stopped.wait_for(|stopped| *stopped);
     let result = tokio::time::timeout(Duration::from_secs(10), stopped).await;

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::{FutureExt as _, stream};
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
 use onsale_actors::codec::answer::Answer;
+use onsale_actors::sale::ReadFailure;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{Config, SaleHandle};
 use onsale_core::features::Feature;
@@ -18,6 +19,7 @@ use onsale_domain::Sale;
 use onsale_domain::command::Command;
 use onsale_map::level::{FIRST, HIGHEST, Level};
 
+use crate::actor_crash::{inject_crash, wait_for_crash, wait_for_stop};
 use crate::idle::visit;
 use crate::solo::{NOW_MS, TestNode, confirm, hold_one};
 
@@ -275,6 +277,44 @@ async fn late_command_loads_the_sale_and_removes_it_from_the_archive() {
     assert_eq!(sale.summary().await.unwrap().counts.sold, 0);
     assert_eq!(run_archiver(&node, 0).await, 0.0);
     assert_eq!(Arc::strong_count(&archive.0), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_loaded_sale_has_an_actor_beside_its_task() {
+    let (node, _archive) = start().await;
+    let sale = sale_with_order(&node, 1, true).await;
+    node.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
+    let tasks = async || {
+        // Paused time advances only when every task is idle.
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        tokio::runtime::Handle::current().metrics().num_alive_tasks()
+    };
+    for _ in 0..2 {
+        assert_eq!(run_archiver(&node, 0).await, 1.0);
+        let dormant = tasks().await;
+        assert!(sale.order(OrderId(1)).await.unwrap().is_some());
+        assert_eq!(tasks().await, dormant + 1);
+    }
+    assert_eq!(node.metric("onsale_sale_actors_failed_total"), 0.0);
+}
+
+#[tokio::test]
+async fn crash_stops_the_replica_whether_the_sale_is_dormant_or_loaded_again() {
+    for is_dormant in [true, false] {
+        let (node, archive) = start().await;
+        let sale = sale_with_order(&node, 1, true).await;
+        node.clock.0.fetch_add(2 * DAY_MS, Ordering::SeqCst);
+        assert_eq!(run_archiver(&node, 0).await, 1.0);
+        // A sale that cannot be loaded stays dormant.
+        archive.0.store(is_dormant, Ordering::SeqCst);
+        assert_eq!(sale.order(OrderId(1)).await.is_err(), is_dormant);
+        inject_crash(&node, &sale);
+        wait_for_crash(&node).await;
+        wait_for_stop(&node).await;
+        assert_eq!(node.metric("onsale_sale_actors_failed_total"), 1.0);
+        assert_eq!(sale.summary().await.err(), Some(ReadFailure::Stopped));
+        assert_eq!(node.metric("onsale_sale_resting"), 0.0);
+    }
 }
 
 #[tokio::test(start_paused = true)]
