@@ -7,6 +7,8 @@ mod files;
 pub mod order_filter;
 pub mod retention;
 mod tag_filter;
+#[cfg(test)]
+mod tests;
 pub mod vault;
 
 use std::ops::RangeInclusive;
