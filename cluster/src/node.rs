@@ -21,6 +21,7 @@ mod level;
 mod maintenance;
 mod members;
 mod migration;
+mod outages;
 mod problem_reports;
 mod reachability;
 mod reconcile;

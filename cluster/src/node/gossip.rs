@@ -14,6 +14,7 @@ use onsale_map::level::Level;
 use onsale_map::{CollectMap as _, GroupId, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::{Instant, timeout};
 
+use super::outages::Outages;
 use super::reachability::{Reachability, StepDown, View, lacks_majority};
 use super::{Node, ticker};
 use crate::metrics::ClusterMetrics;
@@ -29,6 +30,7 @@ pub(super) struct Gossip {
     silent: Mutex<BTreeSet<NodeId>>,
     /// The peers that run on another data directory than the cluster expects.
     unrecognised: Mutex<BTreeSet<NodeId>>,
+    pub(super) outages: Outages,
     metrics: ClusterMetrics,
 }
 
@@ -56,7 +58,13 @@ impl LastReport {
 
 impl Gossip {
     pub(super) fn new(metrics: ClusterMetrics) -> Gossip {
-        Gossip { reports: Mutex::default(), silent: Mutex::default(), unrecognised: Mutex::default(), metrics }
+        Gossip {
+            reports: Mutex::default(),
+            silent: Mutex::default(),
+            unrecognised: Mutex::default(),
+            outages: Outages::default(),
+            metrics,
+        }
     }
 
     /// Stores a report unless a later poll has already returned, since an operator's poll may overtake the regular one.
@@ -249,6 +257,7 @@ impl Node {
             self.gossip.retain(&others);
             self.digest_check.retain(&others);
             self.record_broken_links(started);
+            self.gossip.outages.record(self.leaderless_groups(started), Instant::now());
             // Give up leaderships while other nodes are better connected than this one.
             let reachability = self.reachability(started);
             let is_yielding = step_down.update(reachability.better_peers().next().is_some());
@@ -277,6 +286,21 @@ impl Node {
             // A leader without a majority may be outdated, so its messages do not prove that this replica is current.
             replica.freshness().ignore(in_minority);
         }
+    }
+
+    /// Returns the groups that neither this node nor a peer polled after `since` leads with a majority.
+    fn leaderless_groups(&self, since: Instant) -> Vec<GroupId> {
+        let mut groups = BTreeSet::from_iter(self.map().groups.keys().copied().chain([ROOT_GROUP]));
+        let mut remove_led = |leads: &[LeaderReport], silent: &[NodeId]| {
+            for leadership in leads.iter().filter(|it| !lacks_majority(silent, &it.voters)) {
+                groups.remove(&leadership.group);
+            }
+        };
+        remove_led(&self.replicas.led_groups(), &Vec::from_iter(self.gossip.silent_peers()));
+        for report in self.gossip.lock().values().filter(|it| it.polled_at >= since) {
+            remove_led(&report.leads, report.silent());
+        }
+        groups.into_iter().collect()
     }
 
     /// Returns the connectivity reported by peers polled after `since`. Links to learners and standbys do not affect
