@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use onsale_admin::order_scope::OrderScope;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller};
+use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::customers::{CustomerDetails, CustomerItem, CustomerSummary};
 use onsale_api::operation::Id;
 use onsale_api::operations::customers::directory::GetCustomer;
@@ -18,7 +18,7 @@ use onsale_core::ids::SaleId;
 use onsale_domain::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer};
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_engine::customers::marketing::Records;
-use onsale_engine::customers::{Customers, Found, Unavailable, run_all};
+use onsale_engine::customers::{Available, Customers, Found, Unavailable, run_all};
 use onsale_units::message;
 
 use crate::CustomerAdmin;
@@ -36,6 +36,8 @@ pub(crate) struct Loaded {
     pub contacts: Vec<Found>,
     pub marketing: Records,
     pub has_more: bool,
+    /// False if the organiser has no leader. `marketing` is then empty, because its read could not be recorded.
+    pub is_current: bool,
     /// An error if contacts may be missing.
     pub outcome: Result<(), Unavailable>,
 }
@@ -59,7 +61,7 @@ impl CustomerAdmin {
         let memberships = Box::pin(self.memberships_of(&loaded)).await;
         let mut is_complete = loaded.outcome.is_ok() && memberships.is_ok();
         let mut marketing = None;
-        if self.customer_viewer(&call.caller).is_none() {
+        if loaded.is_current && self.customer_viewer(&call.caller).is_none() {
             let (view, has_all_tags) = Box::pin(self.customer_marketing(&loaded)).await?;
             is_complete &= has_all_tags;
             marketing = Some(view);
@@ -96,9 +98,12 @@ impl CustomerAdmin {
         let client = self.customer_client()?;
         let (organiser, id) = self.split_customer_id(caller, id)?;
         let refreshed = client.refresh(&organiser).await;
-        let (_, mut found) = client.find(&organiser, Lookup::Id { id }, max + 1).await.map_err(unavailable)?;
+        let available = client.find_available(&organiser, Lookup::Id { id }, max + 1).await.map_err(unavailable)?;
+        let Available { value: (_, mut found), outcome } = available;
         let (contacts, read) = client.contacts(&organiser, &found, self.customer_viewer(caller)).await;
-        let marketing = self.visible_consents(caller, &organiser, &found).await?;
+        let (is_current, read) = (outcome.is_ok(), read.and(outcome));
+        let marketing =
+            if is_current { self.visible_consents(caller, &organiser, &found).await? } else { Records::default() };
         if contacts.is_empty() && marketing.active().next().is_none() {
             return Err(read.err().map_or_else(unknown, unavailable).into());
         }
@@ -106,6 +111,7 @@ impl CustomerAdmin {
         Ok(Loaded {
             has_more: customer.addresses.iter().any(|it| it.contacts.len() > max as usize),
             outcome: refreshed.and(read),
+            is_current,
             organiser,
             customer,
             contacts,
@@ -205,6 +211,14 @@ pub(crate) fn summary(
         subject: if has_only_subject { main.subject.clone() } else { String::new() },
         merged: newest.map(address_of).collect(),
     })
+}
+
+/// Returns `None` in place of the error that something has no leader, for a page that goes on without it.
+pub(crate) fn unless_unavailable<T>(answer: Answer<T>) -> Answer<Option<T>> {
+    match answer {
+        Err(Refusal::Problem(problem)) if problem.is(Reason::NoLeader) => Ok(None),
+        answer => answer.map(Some),
+    }
 }
 
 pub(crate) fn unknown() -> Problem {

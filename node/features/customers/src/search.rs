@@ -19,7 +19,7 @@ use onsale_engine::query::{Freshness, Gathered, Query, Share, wire};
 use serde::{Deserialize, Serialize};
 
 use crate::CustomerAdmin;
-use crate::directory::{HISTORY_MAX, summary, unavailable};
+use crate::directory::{HISTORY_MAX, summary, unavailable, unless_unavailable};
 
 const PAGE_SIZE: usize = 25;
 /// Merged keys share a row, so a full page may need more of them.
@@ -83,7 +83,10 @@ impl CustomerAdmin {
 
         let (mut all, mut total, mut is_complete) = (Vec::new(), 0, true);
         for (name, matches) in organisers.iter().zip(results) {
-            let matches = matches?;
+            let Some(matches) = unless_unavailable(matches)? else {
+                is_complete = false;
+                continue;
+            };
             total += matches.total;
             is_complete &= matches.is_complete;
             all.extend(matches.customers.into_iter().map(|it| (name, it)));
@@ -100,7 +103,9 @@ impl CustomerAdmin {
             let (mut contacts, read) = client.contacts(name, &customers, viewer).await;
             is_complete &= read.is_ok();
             is_complete &= self.keep_audited(&mut contacts, DisclosureKind::List).await?.is_ok();
-            let marketing = self.visible_consents(caller, name, &customers).await?;
+            let marketing = unless_unavailable(self.visible_consents(caller, name, &customers).await)?;
+            is_complete &= marketing.is_some();
+            let marketing = marketing.unwrap_or_default();
             if marketing.active().any(|it| contacts.iter().all(|found| found.key != it.key)) {
                 client.audit_consents(name, DisclosureKind::List).await.map_err(unavailable)?;
             }
@@ -188,8 +193,9 @@ impl CustomerAdmin {
         }
         // A point of sale's own contact may be an old one.
         let contacts_max = viewer.map_or(SUMMARY_CONTACTS, |_| HISTORY_MAX);
-        let (total, customers) = client.find(organiser, lookup, contacts_max).await.map_err(unavailable)?;
-        Ok(Matches { total, customers, is_complete })
+        let found = client.find_available(organiser, lookup, contacts_max).await.map_err(unavailable)?;
+        let (total, customers) = found.value;
+        Ok(Matches { total, customers, is_complete: is_complete && found.outcome.is_ok() })
     }
 }
 

@@ -13,6 +13,7 @@ use onsale_cluster::node::MapFailure;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::DisclosureKind;
+use onsale_engine::outages::PATIENCE;
 use onsale_log::v1::ExtendTrail;
 use onsale_log::v1::map_change::Change;
 use onsale_map::GroupId;
@@ -59,17 +60,25 @@ impl LocalNode {
         for id in events {
             by_group.entry(map.sales.get(&id.0).map(|it| it.group)).or_default().insert(id);
         }
-        let groups = Vec::from_iter(by_group.into_values().map(|ids| self.audit_in_group(ids, reading).boxed()));
+        let groups =
+            Vec::from_iter(by_group.into_iter().map(|(group, ids)| self.audit_in_group(group, ids, reading).boxed()));
         Box::pin(async move { Ok(try_join_all(groups).await?.into_iter().flatten().collect()) })
     }
 
-    async fn audit_in_group(&self, mut pending: BTreeSet<SaleId>, reading: DisclosureKind) -> Answer<BTreeSet<SaleId>> {
+    async fn audit_in_group(
+        &self,
+        group: Option<GroupId>,
+        mut pending: BTreeSet<SaleId>,
+        reading: DisclosureKind,
+    ) -> Answer<BTreeSet<SaleId>> {
+        let is_down = group.is_some_and(|group| self.parts.cluster.is_down(group));
+        let patience = if is_down { PATIENCE } else { GROUP_SILENCE_MAX };
         let mut notes = Vec::new();
         for &id in &pending {
             notes.push(async move { (id, self.audit_read(id, reading).await) }.boxed());
         }
         let mut outcomes = stream::iter(notes).buffer_unordered(CONCURRENT_READS_PER_GROUP).boxed();
-        while let Ok(Some((id, outcome))) = timeout(GROUP_SILENCE_MAX, outcomes.next()).await {
+        while let Ok(Some((id, outcome))) = timeout(patience, outcomes.next()).await {
             match outcome {
                 Ok(()) => {
                     pending.remove(&id);

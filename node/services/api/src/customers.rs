@@ -99,7 +99,7 @@ pub struct CustomerDetails {
     /// The newest comes first.
     pub history: Vec<CustomerItem>,
     pub memberships: Vec<crate::members::MemberCard>,
-    /// Null for a key that may be confined to its own orders.
+    /// Null for a key that may be confined to its own orders, and while the organiser's group has no leader.
     pub marketing: Option<crate::marketing::CustomerMarketing>,
     /// Whether older items are left out, because an address has more than 1,000.
     pub has_more: bool,

@@ -9,6 +9,7 @@ pub mod holders;
 pub mod limits;
 pub mod marketing;
 pub mod members;
+mod queries;
 mod reads;
 mod segments;
 
@@ -18,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, join_all};
+use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::{Answer, FailureReason};
@@ -37,11 +38,13 @@ use onsale_log::peer::v1::call_actor_request::Call;
 use onsale_map::{Indexes, Map, SaleState};
 use tokio::time::{Instant, sleep, timeout_at};
 
+use self::queries::{EventContacts, Feed, ReadContacts};
 use crate::invoices::{Invoices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
+use crate::outages::{is_actor_down, prove};
 use crate::privacy::MasterKeys;
-use crate::query::is_down;
-use crate::routing::{ClusterRouter, CustomerService, Router, read_failed};
+use crate::query::{Gathered, Queries};
+use crate::routing::{ClusterRouter, CustomerService, Router};
 
 pub const CONCURRENT_CALLS: usize = 16;
 /// The most contacts of one address that an export, an erasure or a correction covers.
@@ -68,6 +71,13 @@ pub struct Customers {
 enum Wanted {
     Contacts,
     ContactsAndRemovals,
+}
+
+/// What a page could read of an organiser.
+pub struct Available<T> {
+    pub value: T,
+    /// An error if the value is not from the leader, and so may be out of date.
+    pub outcome: Result<(), Unavailable>,
 }
 
 /// A decrypted contact.
@@ -195,6 +205,7 @@ impl Customers {
             buyers: Default::default(),
         });
         let service: Arc<dyn CustomerService> = Arc::<Customers>::clone(&customers);
+        queries::register(&customers);
         router.set_customers(&service);
         tokio::spawn(customers.run_feed());
     }
@@ -216,32 +227,21 @@ impl Customers {
     }
 
     fn ask_to_feed<'a>(&'a self, organiser: &'a str, wanted: Wanted) -> BoxFuture<'a, Result<(), Unavailable>> {
-        let began = Instant::now();
-        let attempt = move || {
-            // A repeated attempt has one call for each group, which shows the ones that are down.
-            let is_by_group = wanted == Wanted::Contacts && began.elapsed() >= RETRY_DELAY;
-            let ids = self.router.timeline_of(&self.cluster).all(Some(organiser));
-            let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
-            for event in ids.iter().filter_map(|id| map.sales.get(&id.0)).filter(|it| it.organiser == organiser) {
-                let batch = (self.cluster.leader(event.group), is_by_group.then_some(event.group));
-                by_node.entry(batch).or_default().push(SaleId(event.sale_id));
-            }
-            let calls = by_node.into_values().map(|events| {
-                let (first, organiser) = (events[0], organiser.to_owned());
-                let call = NodeCall::Feed { organiser, events, is_quick: wanted == Wanted::Contacts };
-                if is_by_group {
-                    self.call_unless_down(first, &call, began)
-                } else {
-                    self.call(first, &call).map(|result| result.map(Ok)).boxed()
-                }
-            });
-            let all = join_all(calls).map(|results| -> Result<Result<(), Unavailable>, FailureReason> {
-                let answers = results.into_iter().collect::<Result<Vec<_>, _>>()?;
-                Ok(answers.into_iter().try_for_each(|it| it.map(drop)))
-            });
-            all.boxed()
-        };
-        retry(SaleId::of_organiser(organiser), attempt).map(Result::flatten).boxed()
+        Box::pin(async move {
+            let mut events = self.router.timeline_of(&self.cluster).all(Some(organiser));
+            let map = self.cluster.map();
+            events.retain(|event| belongs_to(&map, *event, organiser));
+            let feed = Feed { organiser: organiser.to_owned(), is_quick: wanted == Wanted::Contacts };
+            let is_whole = match wanted {
+                Wanted::Contacts => self.queries().ask(feed, events).await.is_ok_and(|it| it.missing.is_empty()),
+                Wanted::ContactsAndRemovals => self.queries().ask_whole(feed, events).await.is_ok(),
+            };
+            if is_whole { Ok(()) } else { Err(Unavailable(SaleId::of_organiser(organiser))) }
+        })
+    }
+
+    fn queries(&self) -> Queries<'_> {
+        Queries::new(&*self.router).within(TIMEOUT).retrying_for(TIMEOUT)
     }
 
     /// Returns the keys of a text as an email address, and as the subject of each partner.
@@ -271,6 +271,16 @@ impl Customers {
         self.query(organiser, &FindCustomers { lookup, contacts_max }).await
     }
 
+    /// Like `find`, but makes do with any replica if the organiser has no leader.
+    pub async fn find_available(
+        &self,
+        organiser: &str,
+        lookup: Lookup,
+        contacts_max: u32,
+    ) -> Result<Available<(u32, Vec<Customer>)>, Unavailable> {
+        self.query_available(organiser, &FindCustomers { lookup, contacts_max }).await
+    }
+
     /// Asks any replica of the organiser, so the caller must compare the checksum. Returns `None` if none answers.
     pub(crate) async fn find_events(&self, organiser: &str, query: &FindEvents) -> Option<(u64, BTreeSet<SaleId>)> {
         self.organisers.query(organiser, query, Freshness::Any).await.ok()
@@ -291,14 +301,16 @@ impl Customers {
             }
         }
         by_event.retain(|event, _| belongs_to(&map, *event, organiser));
-        let reads = Vec::from_iter(
-            by_event
-                .into_iter()
-                .map(|(event, numbers)| self.read(organiser, event, Selection::Numbers { numbers }, viewer)),
-        );
-        let (mut all, mut result) = (Vec::new(), Ok(()));
-        for found in run_all(reads).await {
-            match found {
+        let events = Vec::from_iter(by_event.keys().copied());
+        let gathered = self.queries().ask(ReadContacts { numbers: by_event, viewer }, events).await;
+        let Ok(Gathered { parts, missing }) = gathered else {
+            return (Vec::new(), Err(Unavailable(SaleId::of_organiser(organiser))));
+        };
+        let (mut all, mut result) = (Vec::new(), missing.events.first().map_or(Ok(()), |it| Err(Unavailable(*it))));
+        let mut parts = Vec::from_iter(parts.into_iter().flatten());
+        parts.sort_by_key(|it| it.event);
+        for EventContacts { event, contacts } in parts {
+            match self.identify(organiser, event, contacts) {
                 Ok(found) => all.extend(found.into_iter().filter(|it| keys.contains(&it.key))),
                 Err(error) => result = Err(error),
             }
@@ -316,9 +328,8 @@ impl Customers {
         viewer: Option<Viewer>,
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
-            let (call, began) = (NodeCall::Read { selection, viewer }, Instant::now());
-            let bytes = retry(event, move || self.call_unless_down(event, &call, began)).boxed().await??;
-            self.identify(organiser, event, Vec::<Contact>::from_bytes(&bytes).ok_or(Unavailable(event))?)
+            let contacts = self.ask_event::<Vec<Contact>>(event, NodeCall::Read { selection, viewer }).await?;
+            self.identify(organiser, event, contacts)
         })
     }
 
@@ -348,9 +359,10 @@ impl Customers {
         Ok(found)
     }
 
-    /// Returns the organiser's events that had contacts at the last refresh, oldest first.
+    /// Returns the organiser's events that had contacts at the last refresh, oldest first. If the organiser has no
+    /// leader, the newest may be missing.
     pub async fn events_with_contacts(&self, organiser: &str) -> Result<Vec<SaleId>, Unavailable> {
-        let mirrors = self.query(organiser, &GetMirrors).await?;
+        let mirrors = self.query_available(organiser, &GetMirrors).await?.value;
         let (map, filled) = (self.cluster.map(), mirrors.into_iter().filter(|(_, mirror)| mirror.checksum != 0));
         Ok(filled.map(|(event, _)| event).filter(|event| belongs_to(&map, *event, organiser)).collect())
     }
@@ -365,32 +377,20 @@ impl Customers {
         self.ask_event(event, NodeCall::Invoices { orders, replaces_receipt }).boxed()
     }
 
+    /// Repeats a call while the event's leader is unavailable, unless its group is down.
     fn call_with_retries(&self, event: SaleId, call: NodeCall) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
-        retry(event, move || self.call(event, &call)).boxed()
-    }
-
-    /// Makes one attempt of a read that `began` earlier. The inner error says that further attempts are futile.
-    fn call_unless_down<'a>(
-        &'a self,
-        event: SaleId,
-        call: &NodeCall,
-        began: Instant,
-    ) -> BoxFuture<'a, Result<Result<Bytes, Unavailable>, FailureReason>> {
-        let answer = self.call(event, call);
         Box::pin(async move {
-            let (result, outages) = (answer.await, &self.router.handlers.outages);
-            let group = self.cluster.map().actor(event.0).map(|it| it.group);
-            match (group, &result) {
-                (Some(group), Ok(_)) => outages.observe_leader(group),
-                (Some(group), Err(FailureReason::NoLeader | FailureReason::Unspecified)) => {
-                    outages.observe_failure(group, began.elapsed());
-                    if is_down(&*self.router, group) {
-                        return Ok(Err(Unavailable(event)));
-                    }
+            let deadline = Instant::now() + TIMEOUT;
+            while Instant::now() < deadline {
+                match timeout_at(deadline, self.call(event, &call)).await {
+                    Ok(Ok(result)) => return Ok(result),
+                    Ok(Err(FailureReason::NoLeader | FailureReason::Unspecified))
+                        if !is_actor_down(&*self.router, event) => {}
+                    Ok(Err(_)) | Err(_) => break,
                 }
-                _ => {}
+                sleep(RETRY_DELAY).await;
             }
-            result.map(Ok)
+            Err(Unavailable(event))
         })
     }
 
@@ -401,6 +401,19 @@ impl Customers {
     pub async fn query<Q: NumberedQuery>(&self, organiser: &str, query: &Q) -> Result<Q::Output, Unavailable> {
         let result = self.organisers.query(organiser, query, Freshness::Latest).await;
         result.map_err(|_| Unavailable(SaleId::of_organiser(organiser)))
+    }
+
+    async fn query_available<Q: NumberedQuery>(
+        &self,
+        organiser: &str,
+        query: &Q,
+    ) -> Result<Available<Q::Output>, Unavailable> {
+        let error = match self.query(organiser, query).await {
+            Ok(value) => return Ok(Available { value, outcome: Ok(()) }),
+            Err(error) => error,
+        };
+        let value = self.organisers.query(organiser, query, Freshness::Any).await.map_err(|_| error)?;
+        Ok(Available { value, outcome: Err(error) })
     }
 
     /// Sends an organiser a command that is safe to repeat, after creating its actor if necessary.
@@ -472,23 +485,6 @@ impl From<Unavailable> for FailureReason {
 /// Returns an event's local replica, after proving that it leads.
 async fn leading_replica(router: &ClusterRouter, event: SaleId) -> Result<SaleHandle, FailureReason> {
     let replica = router.replica(event).ok_or(FailureReason::NoLeader)?;
-    replica.read_barrier().await.map_err(read_failed)?;
+    prove(router, replica.group(), replica.read_barrier()).await.ok_or(FailureReason::NoLeader)?;
     Ok(replica)
-}
-
-/// Repeats a call while its leader is unavailable.
-async fn retry<T, F: Future<Output = Result<T, FailureReason>>>(
-    actor: SaleId,
-    attempt: impl Fn() -> F,
-) -> Result<T, Unavailable> {
-    let deadline = Instant::now() + TIMEOUT;
-    while Instant::now() < deadline {
-        match timeout_at(deadline, attempt()).await {
-            Ok(Ok(result)) => return Ok(result),
-            Ok(Err(FailureReason::NoLeader | FailureReason::Unspecified)) => {}
-            Ok(Err(_)) | Err(_) => break,
-        }
-        sleep(RETRY_DELAY).await;
-    }
-    Err(Unavailable(actor))
 }

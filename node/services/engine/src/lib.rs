@@ -37,7 +37,7 @@ pub mod notifier;
 pub mod offer;
 pub mod order_message;
 pub mod organisers;
-mod outages;
+pub mod outages;
 pub mod output;
 pub mod performance;
 pub mod privacy;

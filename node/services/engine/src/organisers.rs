@@ -29,6 +29,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 pub use self::server::ActorServer;
 use crate::gateway::{Gateway, boxed};
+use crate::outages::is_actor_down;
 pub use crate::query_handlers::Freshness;
 use crate::routing::{ClusterRouter, Router as _};
 
@@ -63,7 +64,7 @@ impl Organisers {
     pub async fn ensure(&self, name: &str) -> Result<SaleId, FailureReason> {
         let id = SaleId::of_organiser(name);
         // The audit log records the request that needs the actor, not its creation.
-        author::scope(None, retry(|| self.create(id, name))).boxed().await?;
+        author::scope(None, retry(&self.router, id, || self.create(id, name))).boxed().await?;
         Ok(id)
     }
 
@@ -125,7 +126,7 @@ impl Organisers {
 
     /// Reads an event's packed layout from its leader.
     pub async fn layout(&self, event: SaleId) -> Result<Bytes, FailureReason> {
-        retry(|| self.call_leader(event, Call::Layout(true))).await
+        retry(&self.router, event, || self.call_leader(event, Call::Layout(true))).await
     }
 
     /// Reads an organiser. One that does not exist yet answers as an empty one.
@@ -150,7 +151,7 @@ impl Organisers {
     ) -> Result<Option<Bytes>, FailureReason> {
         let id = SaleId::of_organiser(name);
         if freshness == Freshness::Latest {
-            return retry(|| self.read_latest(id, name, &query)).await;
+            return retry(&self.router, id, || self.read_latest(id, name, &query)).await;
         }
         if !exists(&self.cluster()?.map(), id, name)? {
             return Ok(None);
@@ -168,7 +169,7 @@ impl Organisers {
                 Ok(Err(FailureReason::NoLeader | UNANSWERED)) | Err(_) => {}
                 Ok(result) => return result.map(Some),
             }
-            if started.elapsed() > REPLICA_RETRIES {
+            if started.elapsed() > REPLICA_RETRIES || is_actor_down(&*self.router, id) {
                 return Err(FailureReason::NoLeader);
             }
             sleep(RETRY_DELAY).await;
@@ -252,8 +253,8 @@ fn emptiest_group(cluster: &Cluster) -> Option<GroupId> {
     led.min_by_key(|group| map.actors().filter(|it| it.group == *group).count())
 }
 
-/// Repeats an idempotent call while its node is unavailable.
-async fn retry<T, F>(attempt: impl Fn() -> F) -> Result<T, FailureReason>
+/// Repeats an idempotent call while its node is unavailable, unless the actor's group is down.
+async fn retry<T, F>(router: &ClusterRouter, actor: SaleId, attempt: impl Fn() -> F) -> Result<T, FailureReason>
 where
     F: Future<Output = Result<T, FailureReason>>,
 {
@@ -263,6 +264,9 @@ where
             match timeout(TIMEOUT / 2, attempt()).await {
                 Ok(Err(FailureReason::NoLeader | UNANSWERED)) | Err(_) => {}
                 Ok(result) => return result,
+            }
+            if is_actor_down(router, actor) {
+                return Err(FailureReason::NoLeader);
             }
             sleep(RETRY_DELAY).await;
         }

@@ -1,54 +1,34 @@
-//! Remembers the groups that reads have waited for in vain, so that the steps of a page do not each wait again.
+//! Keeps reads from waiting for a group that the cluster knows to be down.
 //!
-//! A group that is down is still asked, but not repeatedly. Its first answer therefore ends the outage.
+//! Such a group is still asked, but once and briefly, because it may have recovered since the last poll.
 
-use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
+use onsale_core::ids::SaleId;
 use onsale_map::GroupId;
-use onsale_units::lock;
-use tokio::time::Instant;
+use tokio::time::timeout;
 
-/// Outlasts an election.
-pub(crate) const DOWN_AFTER: Duration = Duration::from_secs(5);
-const REMEMBERED_FOR: Duration = Duration::from_secs(30);
+use crate::routing::Router;
 
-/// The time of each such group's last failure.
-#[derive(Default)]
-pub(crate) struct Outages(Mutex<BTreeMap<GroupId, Instant>>);
+/// How long a group that is down gets to reach its majority. Each step of a page may spend it.
+pub const PATIENCE: Duration = Duration::from_millis(100);
 
-impl Outages {
-    pub(crate) fn is_down(&self, group: GroupId) -> bool {
-        lock(&self.0).get(&group).is_some_and(|at| at.elapsed() < REMEMBERED_FOR)
-    }
-
-    /// Records that a read which has been trying for `waited` found no leader.
-    pub(crate) fn observe_failure(&self, group: GroupId, waited: Duration) {
-        if waited >= DOWN_AFTER || self.is_down(group) {
-            lock(&self.0).insert(group, Instant::now());
-        }
-    }
-
-    pub(crate) fn observe_leader(&self, group: GroupId) {
-        lock(&self.0).remove(&group);
-    }
+pub(crate) fn is_down(router: &dyn Router, group: GroupId) -> bool {
+    router.cluster().is_some_and(|cluster| cluster.is_down(group))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Returns whether the group of an event or an organiser is down.
+pub(crate) fn is_actor_down(router: &dyn Router, actor: SaleId) -> bool {
+    let group = router.cluster().and_then(|cluster| cluster.map().actor(actor.0).map(|entry| entry.group));
+    group.is_some_and(|group| is_down(router, group))
+}
 
-    #[test]
-    fn group_is_down_from_a_long_wait_until_its_leader_answers() {
-        let outages = Outages::default();
-        outages.observe_failure(1, DOWN_AFTER / 2);
-        assert!(!outages.is_down(1), "it may be electing a leader");
-        outages.observe_failure(1, DOWN_AFTER);
-        outages.observe_failure(1, Duration::ZERO);
-        assert!(outages.is_down(1) && !outages.is_down(2));
-        outages.observe_leader(1);
-        outages.observe_failure(1, Duration::ZERO);
-        assert!(!outages.is_down(1));
-    }
+/// Awaits a read barrier, and returns its log index if it succeeds. A leader that has lost its majority still waits
+/// for it, so this does not if the group is down.
+pub(crate) async fn prove<E>(
+    router: &dyn Router,
+    group: GroupId,
+    barrier: impl Future<Output = Result<u64, E>>,
+) -> Option<u64> {
+    if is_down(router, group) { timeout(PATIENCE, barrier).await.ok()?.ok() } else { barrier.await.ok() }
 }

@@ -27,7 +27,6 @@ use onsale_core::ids::SaleId;
 use onsale_map::{GroupId, SaleState};
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::call::is_down;
 use self::call::{GroupCall, Outcome};
 pub(crate) use self::directory::{Selection, register};
 pub use self::pages::SortedPage;
@@ -40,7 +39,7 @@ use crate::routing::Router;
 const TIME_LIMIT: Duration = Duration::from_secs(25);
 /// How long a group is asked again after all its replicas have refused. The long period outlasts an election.
 const SHORT_RETRY_PERIOD: Duration = Duration::from_secs(1);
-const LONG_RETRY_PERIOD: Duration = crate::outages::DOWN_AFTER;
+const LONG_RETRY_PERIOD: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 const CONCURRENT_CALLS: usize = 16;
 const PART_BYTES_MAX: usize = 64 << 20;
@@ -108,10 +107,16 @@ impl<'a> Queries<'a> {
 
     /// Asks each replica at most once, for a caller that has its own way to go on.
     pub fn without_retries(self) -> Queries<'a> {
-        Queries { retry_period: Some(Duration::ZERO), ..self }
+        self.retrying_for(Duration::ZERO)
+    }
+
+    /// Sets how long a group is asked again after all its replicas have refused.
+    pub fn retrying_for(self, period: Duration) -> Queries<'a> {
+        Queries { retry_period: Some(period), ..self }
     }
 
     /// Reads these events, except those that are deleted or still being created. Fails only if a handler refuses.
+    /// A group that is known to be down is asked only once.
     pub async fn ask<Q: Query>(self, query: Q, events: Vec<SaleId>) -> Result<Gathered<Q::Part>, Problem> {
         self.gather(Arc::new(query), events, Gaps::Reported).await.map(typed::<Q>)
     }

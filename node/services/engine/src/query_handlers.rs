@@ -20,8 +20,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 
-use crate::outages::Outages;
-
 /// The most calls that a node answers for its peers at once.
 const PEER_CALLS_MAX: usize = 1_024;
 
@@ -170,12 +168,11 @@ fn decode<Q: Query>(json: &[u8]) -> serde_json::Result<Arc<dyn AnyQuery>> {
 pub struct Handlers {
     by_name: Mutex<BTreeMap<&'static str, Arc<Registered>>>,
     pub(crate) peer_calls: Semaphore,
-    pub(crate) outages: Outages,
 }
 
 impl Default for Handlers {
     fn default() -> Handlers {
-        Handlers { by_name: Mutex::default(), peer_calls: Semaphore::new(PEER_CALLS_MAX), outages: Outages::default() }
+        Handlers { by_name: Mutex::default(), peer_calls: Semaphore::new(PEER_CALLS_MAX) }
     }
 }
 

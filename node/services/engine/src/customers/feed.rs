@@ -149,7 +149,6 @@ impl Customers {
                 None => result = Err(FailureReason::NoLeader),
             }
         }
-        let mirrors = self.query(organiser, &GetMirrors).await?;
         let barriers = Vec::from_iter(by_group.values().map(|replicas| replicas[0].read_barrier().boxed()));
         let barriers = run_all(barriers).await;
         for (replicas, barrier) in by_group.into_values().zip(barriers) {
@@ -157,12 +156,34 @@ impl Customers {
                 result = Err(FailureReason::NoLeader);
                 continue;
             }
-            for replica in replicas {
-                let mirror = mirrors.get(&replica.id()).copied().unwrap_or_default();
-                result = self.feed_event(organiser, &replica, mirror, is_quick).await.and(result);
+            if let Some((_, reason)) = self.feed_replicas(organiser, &replicas, is_quick).await.pop() {
+                result = Err(reason);
             }
         }
         result
+    }
+
+    /// Feeds events whose group this node has just proved to lead. Returns those that failed, with the reasons.
+    pub(super) async fn feed_replicas(
+        &self,
+        organiser: &str,
+        replicas: &[SaleHandle],
+        is_quick: bool,
+    ) -> Vec<(SaleId, FailureReason)> {
+        let mirrors = self.query(organiser, &GetMirrors).await;
+        let (map, mut failures) = (self.cluster.map(), Vec::new());
+        for replica in replicas {
+            let event = replica.id();
+            let result = match &mirrors {
+                Ok(mirrors) if belongs_to(&map, event, organiser) => {
+                    let mirror = mirrors.get(&event).copied().unwrap_or_default();
+                    self.feed_event(organiser, replica, mirror, is_quick).await
+                }
+                _ => Err(FailureReason::NoLeader),
+            };
+            failures.extend(result.err().map(|reason| (event, reason)));
+        }
+        failures
     }
 
     async fn feed_event(

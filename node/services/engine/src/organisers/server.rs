@@ -20,6 +20,7 @@ use tonic::{Request, Response, Status};
 
 use self::FailureReason::NoLeader;
 use super::{MESSAGE_BYTES_MAX, TIMEOUT};
+use crate::outages::prove;
 use crate::routing::{ClusterRouter, Router as _, read_failed};
 
 pub struct ActorServer(Arc<ClusterRouter>);
@@ -97,7 +98,7 @@ async fn submit(router: &ClusterRouter, id: SaleId, document: Document) -> Resul
 async fn read(router: &ClusterRouter, id: SaleId, query: OrganiserQuery) -> Result<Bytes, FailureReason> {
     let actor = router.assigned_actor(id).ok_or(NoLeader)?;
     if query.needs_leader {
-        actor.read_barrier().await.map_err(|_| NoLeader)?;
+        prove(router, actor.group(), actor.read_barrier()).await.ok_or(NoLeader)?;
     } else if !router.has_caught_up(&actor) {
         return Err(NoLeader);
     }

@@ -24,6 +24,7 @@ use tonic::Code;
 
 use super::{Failure, Gaps, PART_BYTES_MAX, RETRY_DELAY, Reply, serve};
 use crate::gateway::boxed;
+use crate::outages::is_down;
 use crate::query_handlers::{AnyQuery, Freshness};
 use crate::routing::Router;
 
@@ -60,15 +61,7 @@ enum Attempt {
 impl<'a> GroupCall<'a> {
     pub fn run(self, group: GroupId, events: Vec<SaleId>) -> BoxFuture<'a, Outcome> {
         Box::pin(async move {
-            let began = Instant::now();
             let result = timeout_at(self.deadline, self.ask_replicas(group, &events)).await;
-            if let Some(handlers) = self.router.query_handlers() {
-                match &result {
-                    Ok(Ok(_)) if self.freshness == Freshness::Latest => handlers.outages.observe_leader(group),
-                    Ok(Err(Failure::Unavailable(None))) => handlers.outages.observe_failure(group, began.elapsed()),
-                    _ => {}
-                }
-            }
             Outcome { group, events, result: result.unwrap_or(Err(Failure::Unavailable(None))) }
         })
     }
@@ -232,12 +225,6 @@ fn candidates(cluster: &Cluster, group: GroupId, freshness: Freshness) -> VecDeq
         nodes.insert(nodes.len().min(PEERS_BEFORE_STALE), cluster.node_id());
     }
     nodes
-}
-
-/// Returns whether a group is known to have been without a leader for longer than an election takes.
-pub(crate) fn is_down(router: &dyn Router, group: GroupId) -> bool {
-    router.query_handlers().is_some_and(|it| it.outages.is_down(group))
-        || router.cluster().is_some_and(|it| it.is_stale(group) && it.leader(group).is_none())
 }
 
 fn has_moved(cluster: &Cluster, group: GroupId, events: &[SaleId]) -> bool {

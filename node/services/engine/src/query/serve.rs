@@ -13,6 +13,7 @@ use prost::Message as _;
 use tokio::time::timeout;
 
 use super::{Failure, PART_BYTES_MAX, Reply};
+use crate::outages::prove;
 use crate::query_handlers::{AnyQuery, Freshness, Share};
 use crate::readable::is_readable;
 use crate::routing::Router;
@@ -32,8 +33,10 @@ pub(super) async fn answer(
     let handler = router.query_handlers().and_then(|it| it.get(query.name())).ok_or_else(unavailable)?;
     let replica = cluster.group(group).ok_or_else(unavailable)?;
     let log_index = match freshness {
-        Freshness::Latest => Some(replica.read_barrier().await.map_err(|_| unavailable())?),
-        Freshness::PreferLatest => timeout(QUORUM_TIMEOUT, replica.read_barrier()).await.ok().and_then(Result::ok),
+        Freshness::Latest => Some(prove(router, group, replica.read_barrier()).await.ok_or_else(unavailable)?),
+        Freshness::PreferLatest => {
+            timeout(QUORUM_TIMEOUT, prove(router, group, replica.read_barrier())).await.ok().flatten()
+        }
         Freshness::Any => None,
     };
     if log_index.is_none() && !is_readable(cluster, group) {
