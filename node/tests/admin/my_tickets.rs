@@ -2,6 +2,7 @@
 
 use onsale_proto::channel::v1 as pb;
 use tonic::Status;
+use tonic_types::StatusExt as _;
 
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id};
@@ -64,6 +65,13 @@ fn list_shows_the_rest_while_a_group_is_down_and_erasure_refuses() {
     assert!(list(&node, false).is_err());
     assert!(node.shop_send("erase_subject", pb::EraseSubjectRequest { person: ada() }).is_err());
     until("nothing was erased", || list(&node, true).ok().filter(|it| it.0 == [near]));
+
+    // Once the node knows of the outage, it tells callers not to wait for this event.
+    until("the refusal names the stopped group", || {
+        let request = pb::GetOrderDetailsRequest { event_id: far, order_id: id(), with_actions: false };
+        let details = node.shop_send("get_order_details", request).err()?.get_details_error_info()?;
+        (details.reason == "NO_LEADER" && details.metadata.contains_key("stopped_group")).then_some(())
+    });
 }
 
 #[test]

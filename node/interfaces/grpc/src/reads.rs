@@ -8,9 +8,9 @@ use onsale_actors::SaleHandle;
 use onsale_actors::sale::ReadFailure;
 use onsale_auth::OrganiserScope;
 use onsale_core::ids::SaleId;
-use onsale_engine::gateway::PeerChannel;
-use onsale_engine::routing::LeaderLocation;
+use onsale_engine::gateway::{PeerChannel, boxed};
 use onsale_engine::routing::peer::ReaderIdentity;
+use onsale_engine::routing::{LeaderLocation, Router};
 use onsale_proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::Status;
@@ -62,6 +62,9 @@ pub(crate) async fn find_replica(
         {
             return Ok(Location::Local(replica.clone()));
         }
+        if !is_peer && let Some(location) = during_outage(router.as_ref(), sale, consistency) {
+            return location;
+        }
         // Otherwise, use the sale's leader. A read is never forwarded twice.
         match (router.leader_location(sale), replica) {
             (LeaderLocation::Here, Some(replica)) => return Ok(Location::Local(replica)),
@@ -75,6 +78,20 @@ pub(crate) async fn find_replica(
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
+}
+
+/// Finds a surviving replica or refuses at once, if the sale's group is down and has lost its leader too.
+fn during_outage(router: &dyn Router, sale: SaleId, consistency: Consistency) -> Option<Result<Location, Status>> {
+    let cluster = router.cluster()?;
+    let map = cluster.map();
+    let group = map.sales.get(&sale.0)?.group;
+    if !cluster.is_down_everywhere(group) || cluster.leader(group).is_some_and(|node| !cluster.is_silent(node)) {
+        return None;
+    }
+    let mut replicas = map.groups.get(&group)?.replicas.iter().copied();
+    let survivor = replicas.find(|node| *node != cluster.node_id() && !cluster.is_silent(*node));
+    let channel = survivor.filter(|_| consistency == Consistency::Any).and_then(|node| cluster.peer(node));
+    Some(channel.map(|it| Location::Remote(boxed(it))).ok_or_else(|| status::group_stopped(group)))
 }
 
 /// Works like `find_replica` for a read of what an event offers. A partner's own orders need no such check.

@@ -183,6 +183,14 @@ fn not_serving(message: &str, delay: Duration) -> Status {
     status(Code::Unavailable, failure_name(FailureReason::NoLeader), message, Some(delay))
 }
 
+/// Reports that no node can serve the call, because the event's group has lost its majority.
+pub(crate) fn group_stopped(group: onsale_map::GroupId) -> Status {
+    let metadata = HashMap::from([("stopped_group".to_owned(), group.to_string())]);
+    let mut details = ErrorDetails::with_error_info(failure_name(FailureReason::NoLeader), DOMAIN, metadata);
+    details.set_retry_info(Some(DELAY));
+    Status::with_error_details(Code::Unavailable, "the event's group has lost its majority. Try again later", details)
+}
+
 /// Reports that this node does not serve until old data is migrated.
 pub(crate) fn migrating(notice: &str) -> Status {
     not_serving(notice, DELAY)

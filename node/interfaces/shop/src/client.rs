@@ -29,11 +29,12 @@ pub fn build(config: &Config, metrics: Arc<Metrics>) -> Result<Client, String> {
 }
 
 /// Reads that the engine sheds under load are not retried, because the caches can serve stale copies. Neither are calls
-/// that hit an open circuit breaker or have a rejected API key.
+/// that hit an open circuit breaker or a stopped group, or that have a rejected API key.
 fn is_worth_retrying(refusal: &Refusal) -> bool {
     refusal.is_unavailable()
         && !matches!(refusal.get("shed"), "browsing" | "watching" | "polls")
         && refusal.get("breaker").is_empty()
+        && refusal.get("stopped_group").is_empty()
         && !refusal.reason.starts_with("API_KEY_")
 }
 
