@@ -8,10 +8,7 @@ use crate::{Output, api, standby, tables};
 
 pub fn list(client: &Client) -> Result<Output> {
     let nodes = client.send(&api::ListNodes {})?;
-    // Only a group with reduced redundancy can have lost its majority.
-    let groups =
-        if nodes.underreplicated_groups.is_empty() { Vec::new() } else { client.send(&api::list_groups())?.groups };
-    Output::new(&nodes, tables::nodes(&nodes, &groups))
+    Output::new(&nodes, tables::nodes(&nodes))
 }
 
 pub fn promote(client: &Client, node: u64) -> Result<Output> {

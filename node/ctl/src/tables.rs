@@ -13,8 +13,8 @@ pub use forecast::{forecast, recommendations};
 pub(crate) use forecast::{price_decision, price_proposal};
 use onsale_api::requests::Channel;
 use onsale_api::responses::{
-    EventEntry, EventList, EventSummary, FatalZone, GroupList, GroupView, KeyList, NodeList, NodeView, PartnerList,
-    PassKeyList, Queue, Upgrade,
+    EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView, PartnerList, PassKeyList,
+    Queue, Upgrade,
 };
 use onsale_plan::Report;
 pub use orders::{holds, orders};
@@ -178,7 +178,7 @@ pub fn keys(list: &KeyList) -> String {
     table.to_string()
 }
 
-pub fn nodes(list: &NodeList, groups: &[GroupView]) -> String {
+pub fn nodes(list: &NodeList) -> String {
     let mut header = vec!["node", "state", "groups", "leads", "peers", "partners", "http", "log level"];
     let has_location = |node: &NodeView| !node.site.is_empty() || !node.zone.is_empty();
     if list.nodes.iter().any(has_location) {
@@ -213,24 +213,16 @@ pub fn nodes(list: &NodeList, groups: &[GroupView]) -> String {
         table.add_row(row.into_iter().take(header.len()));
     }
     align_right(&mut table, &[0, 2, 3]);
-    table.to_string() + &zones(list) + &redundancy(list, groups)
+    table.to_string() + &zones(list) + &redundancy(list)
 }
 
 /// Names the groups that have lost their majority, and then those that could lose it too easily.
-fn redundancy(list: &NodeList, groups: &[GroupView]) -> String {
-    let is_reachable = |id: &&u64| list.nodes.iter().any(|node| node.node_id == **id && !node.silent);
-    let has_stopped = |group: &GroupView| {
-        // The voters are unknown if no replica has responded.
-        let voters = if group.voters.is_empty() { &group.replicas } else { &group.voters };
-        voters.iter().filter(is_reachable).count() * 2 <= voters.len()
-    };
-    let (stopped, reduced): (Vec<u32>, Vec<u32>) = list
-        .underreplicated_groups
-        .iter()
-        .partition(|id| groups.iter().any(|group| group.group_id == **id && has_stopped(group)));
+fn redundancy(list: &NodeList) -> String {
+    let stopped = &list.stopped_groups;
+    let reduced = Vec::from_iter(list.underreplicated_groups.iter().copied().filter(|id| !stopped.contains(id)));
     let mut text = String::new();
     if !stopped.is_empty() {
-        let stopped = joined(&stopped, ", ");
+        let stopped = joined(stopped, ", ");
         text += &format!("\nThese groups have lost their majority and have stopped: {stopped}.");
         text += " Bring unreachable nodes back.";
     }

@@ -216,12 +216,16 @@ fn check_stopped_groups(
         let any = |list: &Value, check: &dyn Fn(&Value) -> bool| list.as_array().is_some_and(|it| it.iter().any(check));
         let (groups, home) = (get("/v1/groups"), get("/v1/attention"));
         let nodes = output_of(&mut as_operator(&node.local, index, "ctl nodes list")).unwrap_or_else(|error| error);
+        let customers = get("/v1/customers?q=Maria");
         let matters = home["matters"].as_array().into_iter().flatten();
         let is_right = nodes.contains(&warning)
+            && customers["is_complete"] == false
             && !any(&groups["groups"], &|it| it["leader"].as_u64().is_some_and(|id| victims.contains(&id)))
             && any(&home["problems"], &|it| it["kind"] == "sales_stopped" && it["subjects"] == json!(stopped))
             && matters.filter(|it| it["what"] == "sales_stopped").count() >= stopped_events;
-        Vec::from_iter((!is_right).then(|| format!("groups {stopped:?} are misreported: {nodes}\n{groups}\n{home}")))
+        Vec::from_iter(
+            (!is_right).then(|| format!("groups {stopped:?} are misreported: {nodes}\n{groups}\n{home}\n{customers}")),
+        )
     })
 }
 

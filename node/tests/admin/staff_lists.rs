@@ -99,7 +99,15 @@ fn every_node_lists_all_orders_and_says_what_a_lost_group_hides() {
     assert!(answers.iter().all(|it| *it == answers[0]), "{answers:?}");
 
     let host_of = |order: &Order| get(&cluster, 0, &format!("/v1/events/{}", order.event)).json()["leader"].take();
-    let host = host_of(&orders[0]);
+    let actors = get(&cluster, 0, "/v1/organiser-actors").json()["organisers"].take();
+    let actor_group =
+        actors.as_array().unwrap().iter().find(|it| it["organiser"] == "Opera").unwrap()["group_id"].clone();
+    let groups = get(&cluster, 0, "/v1/groups").json()["groups"].take();
+    let actor_host =
+        &groups.as_array().unwrap().iter().find(|it| it["group_id"] == actor_group).unwrap()["replicas"][0];
+    let host = orders.iter().map(host_of).find(|it| it != actor_host).expect("the events are spread over the nodes");
+    let customer = get(&cluster, 0, "/v1/customers").json()["customers"][0]["customer_id"].take();
+    assert!(get(&cluster, 0, "/v1/customers").headers.get("onsale-stale").is_none());
     let (lost, kept): (Vec<&Order>, Vec<&Order>) = orders.iter().partition(|it| host_of(it) == host);
     assert!(!kept.is_empty(), "the events are spread over the nodes");
     let victim = cluster.index_of(host.as_u64().unwrap()).unwrap();
@@ -110,4 +118,20 @@ fn every_node_lists_all_orders_and_says_what_a_lost_group_hides() {
     assert_eq!(page["about"]["events_elsewhere"], lost.len() / 2);
     assert_eq!(get(&cluster, node, "/v1/reports/orders?format=csv").status, 503);
     assert_eq!(get(&cluster, node, &format!("/v1/orders/{}", lost[0].id)).status, 503);
+
+    let is_marked = |path: &str| get(&cluster, node, path).headers.get("onsale-stale").is_some();
+    until("the node knows of the outage", || is_marked("/v1/nodes").then_some(()));
+    assert!(!is_marked(&format!("/v1/events/{}", kept[0].event)));
+    let read = |path: &str| until(path, || Some(get(&cluster, node, path)).filter(|it| it.status == 200)).json();
+    let (found, path) = (read("/v1/customers?q=Maria"), format!("/v1/customers/{}", customer.as_str().unwrap()));
+    assert_eq!((&found["customers"][0]["customer_id"], &found["is_complete"]), (&customer, &json!(false)));
+    let page = read(&path);
+    assert_eq!((page["history"].as_array().unwrap().len(), &page["is_complete"]), (kept.len(), &json!(false)));
+    assert_eq!(read("/v1/reports/returning-buyers")["about"]["events_elsewhere"], lost.len() / 2);
+    assert_eq!(read("/v1/takings")["unavailable"].as_array().unwrap().len(), lost.len() / 2);
+    let on_victim = groups.as_array().unwrap().iter().filter(|it| it["group_id"] != 0 && it["replicas"][0] == host);
+    let stopped = Value::from_iter(on_victim.map(|it| it["group_id"].clone()));
+    until("the list of nodes names the stopped groups", || {
+        (read("/v1/nodes")["stopped_groups"] == stopped).then_some(())
+    });
 }

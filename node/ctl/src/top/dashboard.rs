@@ -324,6 +324,7 @@ mod tests {
             url: String::new(),
             nodes: NodeList {
                 underreplicated_groups: Vec::new(),
+                stopped_groups: Vec::new(),
                 nodes: (1..=3).map(node).collect(),
                 fatal_zones: Vec::new(),
                 log_level: 2,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_map::GroupId;
+use onsale_map::{GroupId, ROOT_GROUP};
 
 use crate::PlatformAdmin;
 
@@ -26,6 +26,17 @@ impl PlatformAdmin {
             return BTreeSet::new();
         }
         self.voters().into_iter().filter(|(_, voters)| !voters.survive(0)).map(|(group, _)| group).collect()
+    }
+
+    /// Like `stopped_groups`, and includes the root group.
+    pub(crate) fn groups_without_majority(&self) -> Vec<GroupId> {
+        let (cluster, mut groups) = (&self.node.parts.cluster, self.stopped_groups());
+        if let Some(root) = cluster.status().into_iter().find(|it| it.group == ROOT_GROUP && cluster.is_member()) {
+            let reachable = root.voters.iter().filter(|node| !cluster.is_silent(**node)).count();
+            let voters = Voters { total: root.voters.len(), reachable };
+            groups.extend((!voters.survive(0)).then_some(ROOT_GROUP));
+        }
+        groups.into_iter().collect()
     }
 
     /// Returns the groups that tolerate fewer failures than the number of replicas promises, stopped ones included.

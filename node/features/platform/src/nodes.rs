@@ -104,6 +104,7 @@ impl PlatformAdmin {
         let exposed = cluster.groups_by_critical_zone().into_iter();
         NodeList {
             fatal_zones: exposed.map(|((site, zone), groups)| FatalZone { site, zone, groups }).collect(),
+            stopped_groups: self.groups_without_majority(),
             underreplicated_groups: self.underreplicated_groups(),
             nodes: nodes.collect(),
             log_level: levels.reached,

@@ -76,6 +76,23 @@ let renewedAt = 0;
 export const prompts = {};
 
 /**
+ * The paths whose last response may be out of date, because a group is down. The event `stale-reads` announces changes.
+ * @type {Set<string>}
+ */
+export const staleReads = new Set();
+
+/**
+ * @param {string} path
+ * @param {boolean} isStale
+ */
+function recordStaleness(path, isStale) {
+  if (staleReads.has(path) === isStale) return;
+  if (isStale) staleReads.add(path);
+  else staleReads.delete(path);
+  dispatchEvent(new Event("stale-reads"));
+}
+
+/**
  * @template T
  * @param {string} path
  * @param {RequestInit} request
@@ -131,6 +148,7 @@ async function callOnce(path, request, isFile = false) {
   const offsetMs = Date.parse(response.headers.get("date") ?? "") - Date.now();
   // The Date header has whole seconds and arrives with a delay, so small differences are noise.
   if (Math.abs(offsetMs - aheadMs) > 3000) aheadMs = offsetMs;
+  if (response.ok && !request.method) recordStaleness(path.split("?")[0], response.headers.has("onsale-stale"));
   if (response.ok) return body;
   if (response.status === 401 && path !== "/v1/session" && startedAt > renewedAt) {
     dispatchEvent(new Event("signed-out"));

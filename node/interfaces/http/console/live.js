@@ -1,6 +1,6 @@
 // The tab's one stream of live data. It resumes after an interruption, and greys out the page's data while it is stale.
 
-import { anySignal, get, url, withQuery } from "./api.js";
+import { anySignal, get, staleReads, url, withQuery } from "./api.js";
 import { fill, h } from "./dom.js";
 import { browserZone, t, time } from "./text.js";
 
@@ -19,8 +19,20 @@ let current;
 function showStale(since) {
   if (document.body.classList.contains("stale") === (since !== null)) return;
   document.body.classList.toggle("stale", since !== null);
-  fill(staleNotice, since === null ? "" : t("stale", { time: time(since, browserZone, "clock") }));
+  if (since === null) showOutage();
+  else fill(staleNotice, t("stale", { time: time(since, browserZone, "clock") }));
 }
+
+/** Says whether a group that is down affects the page. An interrupted stream has the more urgent notice. */
+function showOutage() {
+  if (!document.body.classList.contains("stale")) fill(staleNotice, staleReads.size > 0 ? t("stale.outage") : "");
+}
+
+addEventListener("stale-reads", showOutage);
+addEventListener("hashchange", () => {
+  staleReads.clear();
+  showOutage();
+});
 
 /**
  * Follows topics of `/v1/live` instead of the previous ones, until the signal is aborted.

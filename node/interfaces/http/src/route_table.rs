@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use actix_web::http::header::{HeaderName, HeaderValue};
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::{self, ServiceConfig};
 use actix_web::{Handler, HttpResponse, Resource, Route};
@@ -15,6 +16,9 @@ use onsale_api::problem::{Problem, Reason};
 
 use crate::call::{Handled, HttpCall, Response};
 use crate::policy::Policies;
+
+/// Marks a response that may be out of date or incomplete, because a group is down.
+const STALE_HEADER: &str = "onsale-stale";
 
 /// A type-erased handler, so that actix's generic code is compiled once instead of once per handler.
 type AnyHandler = Rc<dyn Fn(HttpCall) -> LocalBoxFuture<'static, Response>>;
@@ -61,7 +65,15 @@ impl Handlers {
 fn guarded(handler: AnyHandler) -> Route {
     web::to(move |call: HttpCall| {
         let response = handler(call.clone());
-        async move { Ok::<_, Problem>(crate::revocation::guard(call, response.await?)) }
+        async move {
+            let mut response = response.await?;
+            if call.request.method() == Method::GET
+                && call.app.admin.node.may_be_stale(&call.caller()?, call.param("event_id").parse().ok())
+            {
+                response.headers_mut().insert(HeaderName::from_static(STALE_HEADER), HeaderValue::from_static("true"));
+            }
+            Ok::<_, Problem>(crate::revocation::guard(call, response))
+        }
     })
 }
 

@@ -1,8 +1,9 @@
-//! Answers health checks.
+//! Answers health checks, and says when an outage affects what a caller reads.
 
-use onsale_api::call::Health;
+use onsale_api::call::{Caller, Health};
 use onsale_api::responses::ClockState;
-use onsale_map::NodeState;
+use onsale_core::ids::SaleId;
+use onsale_map::{NodeState, ROOT_GROUP};
 
 use crate::LocalNode;
 
@@ -20,6 +21,25 @@ impl LocalNode {
             exclusion: cluster.exclusion().map(|it| it.to_string()).or(cluster.sales_stop().map(|it| it.to_string())),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
+        }
+    }
+
+    /// Returns whether a group that is down has this event or, without one, any data of the caller.
+    pub fn may_be_stale(&self, caller: &Caller, event_id: Option<SaleId>) -> bool {
+        let down = self.parts.cluster.down_groups();
+        if down.is_empty() {
+            return false;
+        }
+        let map = self.map();
+        let is_down = |actor: SaleId| map.actor(actor.0).is_some_and(|it| down.contains(&it.group));
+        match (event_id, caller.organiser.as_deref()) {
+            (Some(event_id), _) => is_down(event_id),
+            (None, Some(organiser)) => {
+                down.contains(&ROOT_GROUP)
+                    || is_down(SaleId::of_organiser(organiser))
+                    || self.visible_event_ids(caller).into_iter().any(is_down)
+            }
+            (None, None) => true,
         }
     }
 

@@ -92,11 +92,17 @@ impl PlatformAdmin {
         if self.node.map().is_copy() {
             own.retain(|kind| ![Kind::BACKUP_BEHIND, Kind::BACKUP_UNTESTED].contains(kind));
         }
+        let (stopped, mut shop_reasons) = (self.stopped_groups(), shop_reasons(metrics));
+        // The backup of a stopped group cannot advance, which is no fault of the storage.
+        let has_backup_failed =
+            || self.node.backup.service.get().is_some_and(|it| it.progress().last_failure.is_some());
+        if !stopped.is_empty() && !has_backup_failed() {
+            own.retain(|kind| *kind != Kind::BACKUP_BEHIND);
+        }
         let mut findings = Vec::from_iter(own.into_iter().map(node_finding));
         let apple_left_s =
             self.node.parts.settings.apple_expires_s.map(|at_s| at_s - (self.node.now_ms() / 1000) as i64);
-        let (stopped, mut shop_reasons) = (self.stopped_groups(), shop_reasons(metrics));
-        // One stopped group fails the shop's probe, although the shop still sells the events of the others.
+        // The stopped groups are the cause, and have their own problem.
         shop_reasons.retain(|reason| stopped.is_empty() || reason != "no_leader");
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),

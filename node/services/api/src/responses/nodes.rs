@@ -59,6 +59,9 @@ pub struct NodeList {
     /// The groups that tolerate fewer failures than the number of replicas implies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub underreplicated_groups: Vec<u32>,
+    /// The groups of which this node cannot reach a majority. Their events do not sell.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stopped_groups: Vec<u32>,
     pub nodes: Vec<NodeView>,
     /// The zones whose loss would leave a group without a majority.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

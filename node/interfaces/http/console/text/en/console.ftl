@@ -638,6 +638,7 @@ console-stage-joined = Joined the queue
 console-stage-kept = Not refunded
 console-stage-ordered = Ordered
 console-stale = No response from the server since { $time }. This data may be out of date.
+console-stale-outage = Part of the system is unavailable at the moment. This page may be incomplete or out of date.
 console-start-sample = Sample theatre
 console-start-sample-hint = 642 seats with prices, in test mode. Ready to sell.
 console-state-cancelled = Cancelled

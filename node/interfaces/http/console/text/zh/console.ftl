@@ -610,6 +610,7 @@ console-stage-joined = 进入等候室
 console-stage-kept = 未退款
 console-stage-ordered = 已下单
 console-stale = 自 { $time } 起未收到服务器响应，当前数据可能已过时。
+console-stale-outage = 系统的一部分暂时不可用，此页面的内容可能不完整或已过时。
 console-start-sample = 示例剧院
 console-start-sample-hint = 642 个座位，已设票价，测试模式，可立即售票。
 console-state-cancelled = 已取消
