@@ -98,10 +98,14 @@ impl PeerService for PeerServer {
         &self,
         request: Request<pb::ListLedGroupsRequest>,
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
+        let peer = request.metadata().get(FROM_HEADER).and_then(|from| Identity::parse(from.to_str().ok()?));
         let digest_request = request.into_inner().digests;
         let electable = self.replicas.electable();
         let groups = self.replicas.led_groups().into_iter().map(LeaderReport::into_proto);
         let node = self.node.upgrade();
+        if let (Some(node), Some(peer)) = (&node, peer) {
+            node.record_poll_by(peer.node);
+        }
         Ok(Response::new(pb::ListLedGroupsResponse {
             groups: groups.collect(),
             erasures: node.as_ref().map_or_else(Vec::new, |node| node.erasures.report()),

@@ -13,7 +13,7 @@ use crate::routing::Router;
 /// How long a group that is down gets to reach its majority. Each step of a page may spend it.
 pub const PATIENCE: Duration = Duration::from_millis(100);
 
-pub(crate) fn is_down(router: &dyn Router, group: GroupId) -> bool {
+fn is_down(router: &dyn Router, group: GroupId) -> bool {
     router.cluster().is_some_and(|cluster| cluster.is_down(group))
 }
 

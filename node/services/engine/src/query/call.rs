@@ -24,7 +24,6 @@ use tonic::Code;
 
 use super::{Failure, Gaps, PART_BYTES_MAX, RETRY_DELAY, Reply, serve};
 use crate::gateway::boxed;
-use crate::outages::is_down;
 use crate::query_handlers::{AnyQuery, Freshness};
 use crate::routing::Router;
 
@@ -83,7 +82,7 @@ impl<'a> GroupCall<'a> {
                     return Ok(Reply { part: None, absent: events.to_vec(), skipped: Vec::new() });
                 }
                 let now = Instant::now();
-                let is_futile = self.gaps == Gaps::Reported && is_down(self.router, group);
+                let is_futile = self.gaps == Gaps::Reported && is_hopeless(cluster, group);
                 if is_futile || now >= *give_up_at.get_or_insert(now + self.retry_period) {
                     return Err(Failure::Unavailable(cause));
                 }
@@ -225,6 +224,11 @@ fn candidates(cluster: &Cluster, group: GroupId, freshness: Freshness) -> VecDeq
         nodes.insert(nodes.len().min(PEERS_BEFORE_STALE), cluster.node_id());
     }
     nodes
+}
+
+/// Returns whether a group is down, or has long failed to elect a leader although its nodes run.
+fn is_hopeless(cluster: &Cluster, group: GroupId) -> bool {
+    cluster.is_down(group) || (cluster.is_stale(group) && cluster.leader(group).is_none())
 }
 
 fn has_moved(cluster: &Cluster, group: GroupId, events: &[SaleId]) -> bool {
