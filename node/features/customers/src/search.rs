@@ -193,6 +193,11 @@ impl CustomerAdmin {
         }
         // A point of sale's own contact may be an old one.
         let contacts_max = viewer.map_or(SUMMARY_CONTACTS, |_| HISTORY_MAX);
+        // A replica that lags may still have a consent that was withdrawn, or a tag that was removed.
+        if matches!(lookup, Lookup::Filtered { .. }) {
+            let (total, customers) = client.find(organiser, lookup, contacts_max).await.map_err(unavailable)?;
+            return Ok(Matches { total, customers, is_complete });
+        }
         let found = client.find_available(organiser, lookup, contacts_max).await.map_err(unavailable)?;
         let (total, customers) = found.value;
         Ok(Matches { total, customers, is_complete: is_complete && found.outcome.is_ok() })
