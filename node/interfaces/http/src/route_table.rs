@@ -68,7 +68,8 @@ fn guarded(handler: AnyHandler) -> Route {
         async move {
             let mut response = response.await?;
             if call.request.method() == Method::GET
-                && call.app.admin.node.may_be_stale(&call.caller()?, call.param("event_id").parse().ok())
+                && let Ok(caller) = call.caller()
+                && call.app.admin.node.may_be_stale(&caller, call.param("event_id").parse().ok())
             {
                 response.headers_mut().insert(HeaderName::from_static(STALE_HEADER), HeaderValue::from_static("true"));
             }
