@@ -1,5 +1,5 @@
-//! Storage for finished sales that are offloaded from memory. The node provides it. No log, snapshot or digest shows
-//! whether a sale is archived.
+//! Storage for finished sales that are offloaded from memory. The node provides it. No log or digest, and no
+//! snapshot's state, shows whether a sale is archived.
 //!
 //! An archive may keep its contents across restarts. They are then only a cache: a sale is found by its whole state, as
 //! a snapshot has it, so the archive never decides what that state is.
@@ -9,6 +9,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use onsale_cluster::changed_ids::ChangedIds;
+use onsale_cluster::piece::Segment;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_units::lock;
@@ -45,6 +46,11 @@ pub trait ArchivedBytes: Send + Sync {
     /// Returns an attachment of this state, if it is intact. Blocks.
     fn attachment(&self, _name: &str) -> Option<Vec<u8>> {
         None
+    }
+
+    /// Like `read`, for a snapshot. Bytes that are stored compressed stay so.
+    fn segment(&self) -> io::Result<Segment> {
+        Ok(Segment::Plain(self.read()?.into()))
     }
 }
 

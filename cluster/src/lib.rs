@@ -36,6 +36,7 @@ mod mutex;
 mod network;
 pub mod node;
 mod permit;
+pub mod piece;
 mod placement;
 pub mod production;
 mod replica;

@@ -11,6 +11,8 @@ use futures::stream::BoxStream;
 use onsale_log::peer::v1::Inventory;
 use onsale_map::{GroupId, Term};
 
+use crate::piece::Piece;
+
 /// A committed entry. A replica receives each entry exactly once per process, in log order.
 #[derive(Clone, Debug)]
 pub struct Committed {
@@ -36,14 +38,14 @@ pub type Encode = Box<dyn FnOnce() -> Bytes + Send>;
 
 /// A captured state. It serialises the piece with a given number, or returns `None` after the last one. The pieces
 /// form the snapshot, and can be read again after a failed write. It blocks like [`Encode`].
-pub type Captured = Arc<dyn Fn(usize) -> Option<Result<Bytes, MachineError>> + Send + Sync>;
+pub type Captured = Arc<dyn Fn(usize) -> Option<Result<Piece, MachineError>> + Send + Sync>;
 
 /// A file or a serialised state, split at arbitrary positions.
 pub type ByteStream = BoxStream<'static, io::Result<Bytes>>;
 
 pub(crate) fn in_one_piece(encode: impl FnOnce() -> Bytes + Send + 'static) -> Captured {
     let state = LazyLock::new(encode);
-    Arc::new(move |number| (number == 0).then(|| Ok(Bytes::clone(&state))))
+    Arc::new(move |number| (number == 0).then(|| Ok(Piece::from(Bytes::clone(&state)))))
 }
 
 pub async fn read_to_end(mut stream: ByteStream) -> io::Result<Vec<u8>> {

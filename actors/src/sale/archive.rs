@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
+use onsale_cluster::piece::Segment;
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::orders::OrderCursor;
 use onsale_core::rejection::Phase;
@@ -37,7 +38,7 @@ const DELIVERY_ATTEMPTS: usize = 3;
 const RETRY_MS: u32 = 1_000;
 
 pub(crate) struct ArchivedSale {
-    /// A `SaleSnapshot` with its layout and its state.
+    /// A `SaleSnapshot` without its feed marks. Its index stays valid, because every log entry loads the sale.
     stored: Box<dyn ArchivedBytes>,
     pub(super) resident: Resident,
     cached: Mutex<CachedSummary>,
@@ -54,6 +55,7 @@ struct ArchiveCandidate {
     /// The number of the scan that made the copy.
     scan: u64,
     id: SaleId,
+    applied_index: u64,
     summaries: Summaries,
     image: SaleImage,
     layout: Bytes,
@@ -96,7 +98,7 @@ fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
 
 /// Encodes the part of a snapshot that an archive stores. It is the same for a sale in memory and in a snapshot.
 fn encode_state(snapshot: log::SaleSnapshot) -> Vec<u8> {
-    log::SaleSnapshot { applied_index: 0, feed_marks: Vec::new(), ..snapshot }.encode_to_vec()
+    log::SaleSnapshot { feed_marks: Vec::new(), ..snapshot }.encode_to_vec()
 }
 
 impl Summaries {
@@ -119,7 +121,9 @@ impl ArchiveCandidate {
     /// Encodes the sale and writes it to the archive, with blocking I/O.
     pub fn store(self) -> Option<Arc<ArchivedSale>> {
         let state = write(&self.image.state(), self.level);
-        self.summaries.store(log::SaleSnapshot { sale_id: self.id.0, layout: self.layout, ..state }, &self.context)
+        let snapshot =
+            log::SaleSnapshot { sale_id: self.id.0, applied_index: self.applied_index, layout: self.layout, ..state };
+        self.summaries.store(snapshot, &self.context)
     }
 }
 
@@ -183,9 +187,14 @@ impl ArchivedSale {
         lock(&self.cached)
     }
 
-    /// Returns the sale's part of a snapshot, without its index and feed marks. Blocks.
+    /// Returns the sale's part of a snapshot, without its feed marks. Blocks.
     pub fn snapshot(&self) -> io::Result<log::SaleSnapshot> {
         Ok(log::SaleSnapshot::decode(Bytes::from(self.stored.read()?))?)
+    }
+
+    /// Like `snapshot`, but returns it as it is stored.
+    pub fn segment(&self) -> io::Result<Segment> {
+        self.stored.segment()
     }
 }
 
@@ -387,6 +396,7 @@ impl Owner {
         Some(ArchiveCandidate {
             scan: self.archive_scans,
             id: self.id,
+            applied_index: self.applied_index,
             summaries: Summaries::new(self.id, sale, &self.creation.layout, &self.context)?,
             image: sale.image(),
             layout: self.creation.layout.clone(),

@@ -35,7 +35,7 @@ use self::forecast::Forecast;
 use self::recency::Recency;
 use super::deleted::DeletedSales;
 use super::level::GroupLevel;
-use super::snapshot::{GroupReader, bad_snapshot, capture_group};
+use super::snapshot::{GroupReader, bad_snapshot, capture_group, unreadable_archive};
 use super::{AuditScope, CreateFailure, Sales};
 use crate::codec::entry::CommandsPart;
 use crate::codec::record::{Records, kind_number};
@@ -499,7 +499,9 @@ impl Machine for GroupSales {
         Ok(Box::pin(async move {
             // Encode now, while an unreadable archive file can still be reported as an error.
             let state = pending.await?;
-            let pieces: Result<Vec<Bytes>, MachineError> = (0..usize::MAX).map_while(&*state).collect();
+            let pieces = (0..usize::MAX).map_while(&*state);
+            let pieces: Result<Vec<Bytes>, MachineError> =
+                pieces.map(|piece| piece?.into_bytes().map_err(unreadable_archive)).collect();
             pieces.map(|pieces| Box::new(move || Bytes::from(pieces.concat())) as Encode)
         }))
     }

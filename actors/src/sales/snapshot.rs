@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use onsale_cluster::machine::{Captured, MachineError};
+use onsale_cluster::piece::{Piece, Segment};
 use onsale_core::ids::SaleId;
 use onsale_log::v1 as log;
 use onsale_map::level::Level;
 use prost::Message as _;
-use prost::encoding::{DecodeContext, decode_key, skip_field};
+use prost::encoding::{DecodeContext, WireType, decode_key, encode_key, encode_varint, skip_field};
 
 use super::budget::GROUP_ALLOWANCE;
 use crate::codec::snapshot::chapters::encode_prices;
@@ -20,6 +21,9 @@ use crate::codec::snapshot::{SnapshotDecodeError, read, to_proto, write};
 use crate::sale::{
     ArchivedSale, Creation, FeedMarks, FreezeState, Frozen, JournalEntry, SaleContext, SalePart, StateImage,
 };
+
+/// The field number of `GroupSnapshot::sales`.
+const SALES_TAG: u32 = 1;
 
 /// Encodes one sale in the legacy snapshot format, as audits read it.
 pub fn encode_sale(sale: SaleId, layout: Bytes, exported: &crate::sale::Exported) -> log::SaleSnapshot {
@@ -41,18 +45,35 @@ pub(super) fn capture_group(
     level: Level,
     rest: impl Fn() -> log::GroupSnapshot + Send + Sync + 'static,
 ) -> Captured {
-    Arc::new(move |number: usize| {
-        let message = match parts.get(number).map(|part| part_to_proto(part, level)) {
-            Some(Ok(sale)) => log::GroupSnapshot { sales: vec![sale], ..log::GroupSnapshot::default() },
-            Some(Err(error)) => {
-                tracing::error!(%error, "cannot read an archived sale");
-                return Some(Err(MachineError::Stopped));
-            }
-            None if number == parts.len() => rest(),
-            None => return None,
-        };
-        Some(Ok(Bytes::from(message.encode_to_vec())))
+    Arc::new(move |number: usize| match parts.get(number) {
+        Some(part) => Some(part_to_piece(part, level).map_err(unreadable_archive)),
+        None => (number == parts.len()).then(|| Ok(Piece::from(Bytes::from(rest().encode_to_vec())))),
     })
+}
+
+pub(super) fn unreadable_archive(error: io::Error) -> MachineError {
+    tracing::error!(%error, "cannot read an archived sale");
+    MachineError::Stopped
+}
+
+/// Encodes a `GroupSnapshot` with one sale. An archived sale is copied as it is stored, and gives the same message.
+fn part_to_piece(part: &SalePart, level: Level) -> io::Result<Piece> {
+    let StateImage::Archived(archived) = &part.body else {
+        let group = log::GroupSnapshot { sales: vec![part_to_proto(part, level)?], ..log::GroupSnapshot::default() };
+        return Ok(Piece::from(Bytes::from(group.encode_to_vec())));
+    };
+    let stored = archived.segment()?;
+    // The feed marks are the last field, and the only one that the archive lacks.
+    let feed_marks = feed_marks_to_proto(&part.feed_marks, level);
+    let tail = log::SaleSnapshot { feed_marks, ..log::SaleSnapshot::default() }.encode_to_vec();
+    let mut head = Vec::<u8>::new();
+    encode_key(SALES_TAG, WireType::LengthDelimited, &mut head);
+    encode_varint(stored.plain_len() + tail.len() as u64, &mut head);
+    Ok(Piece(vec![Segment::Plain(head.into()), stored, Segment::Plain(tail.into())]))
+}
+
+fn feed_marks_to_proto(marks: &FeedMarks, level: Level) -> Vec<u64> {
+    if onsale_core::features::Feature::PartnerFeed.is_active_at(level) { marks.to_words() } else { Vec::new() }
 }
 
 /// Decodes a group's snapshot as it arrives. It buffers one sale at a time.
@@ -112,21 +133,10 @@ pub(super) fn bad_snapshot(reason: impl std::fmt::Display) -> MachineError {
 /// Encodes a sale in the format of the group's log level. An archived sale's bytes are copied without rebuilding it.
 pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::SaleSnapshot> {
     let SalePart { sale, applied_index, creation, feed_marks, body } = part;
-    let feed_marks = if onsale_core::features::Feature::PartnerFeed.is_active_at(level) {
-        feed_marks.to_words()
-    } else {
-        Vec::new()
-    };
+    let feed_marks = feed_marks_to_proto(feed_marks, level);
     let (state, frozen) = match body {
         StateImage::Live(image) => (image.state(), None),
-        StateImage::Archived(archived) => {
-            return Ok(log::SaleSnapshot {
-                sale_id: sale.0,
-                applied_index: *applied_index,
-                feed_marks,
-                ..archived.snapshot()?
-            });
-        }
+        StateImage::Archived(archived) => return Ok(log::SaleSnapshot { feed_marks, ..archived.snapshot()? }),
         StateImage::Frozen(Frozen { freeze_state, checkpoint, journal }) => {
             let FreezeState { log_index, command, why } = freeze_state;
             let journal = journal

@@ -12,6 +12,7 @@ use onsale_actors::codec::answer::Answer;
 use onsale_actors::sale::ReadFailure;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{Config, SaleHandle};
+use onsale_cluster::piece::{Frame, Segment};
 use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rules::SaleRules;
@@ -96,6 +97,39 @@ impl LastingArchive {
     }
 }
 
+/// An in-memory archive that compresses. It lists what it has stored.
+#[derive(Debug, Default)]
+struct CompressingArchive(Mutex<Vec<CompressedBytes>>);
+
+#[derive(Clone, Debug)]
+struct CompressedBytes {
+    frame: Frame,
+    decompressions: Arc<AtomicUsize>,
+}
+
+impl Archive for CompressingArchive {
+    fn put(&self, state: Vec<u8>, _: &[u8], _: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
+        let stored = CompressedBytes { frame: Frame::compress(&state)?, decompressions: Arc::default() };
+        self.0.lock().unwrap().push(stored.clone());
+        Ok(Box::new(stored))
+    }
+
+    fn note(&self, _: &Sale, _: u64) -> CachedSummary {
+        CachedSummary { content: Box::new(()), until_ms: u64::MAX }
+    }
+}
+
+impl ArchivedBytes for CompressedBytes {
+    fn read(&self) -> io::Result<Vec<u8>> {
+        self.decompressions.fetch_add(1, Ordering::SeqCst);
+        self.frame.decompress()
+    }
+
+    fn segment(&self) -> io::Result<Segment> {
+        Ok(Segment::Compressed(self.frame.clone()))
+    }
+}
+
 async fn start() -> (TestNode, Arc<MockArchive>) {
     start_at(HIGHEST).await
 }
@@ -174,6 +208,33 @@ async fn archived_sale_gives_the_same_snapshot_digest_and_stats_without_loading(
         let sale = restarted.sales.get(SaleId(1)).unwrap();
         assert_eq!(sale.layout().await.unwrap(), "layout");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn snapshots_copy_an_archived_sale_without_decompressing_it() {
+    let node = TestNode::at_level(HIGHEST, Config::default()).await;
+    let archive = Arc::<CompressingArchive>::default();
+    node.sales.set_archive(archive.clone());
+    let sale = sale_with_order(&node, 1, true).await;
+    let open = sale_with_order(&node, 2, false).await;
+    node.clock.0.fetch_add(DAY_MS, Ordering::SeqCst);
+    let in_memory = node.snapshot().await;
+    assert_eq!(run_archiver(&node, 0).await, 1.0);
+    assert_eq!(node.snapshot().await, in_memory);
+
+    let stored = archive.0.lock().unwrap()[0].clone();
+    let is_copied = async || {
+        let state = node.machine.capture().await.unwrap().await.unwrap();
+        state(0).unwrap().unwrap().0.contains(&Segment::Compressed(stored.frame.clone()))
+    };
+    assert!(is_copied().await);
+    node.execute(&open, Command::CloseSale).await;
+    assert!(is_copied().await, "only another sale has changed");
+    assert_eq!((archive.0.lock().unwrap().len(), stored.decompressions.load(Ordering::SeqCst)), (1, 0));
+
+    node.execute(&sale, Command::CancelOrder { order: OrderId(1) }).await;
+    assert!(!is_copied().await);
+    assert_eq!(stored.decompressions.load(Ordering::SeqCst), 1);
 }
 
 #[tokio::test(start_paused = true)]
@@ -394,7 +455,7 @@ async fn snapshot_streams_one_sale_at_a_time_and_takes_effect_only_at_its_end() 
         sale_with_order(&node, id, true).await;
     }
     let state = node.machine.capture().await.unwrap().await.unwrap();
-    let pieces = Vec::from_iter((0..10).map_while(&*state).map(Result::unwrap));
+    let pieces = Vec::from_iter((0..10).map_while(&*state).map(|it| it.unwrap().into_bytes().unwrap()));
     assert_eq!(pieces.len(), 4);
 
     let (replica, archive) = start().await;

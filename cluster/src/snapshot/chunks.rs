@@ -8,6 +8,7 @@ use super::format::{CHUNK_BYTES, DecodeError, Encoder, Head, Verifier};
 use crate::bugs::{Bug, planted};
 use crate::disk::File;
 use crate::machine::Captured;
+use crate::piece::{Piece, Segment};
 
 /// A large file is synced in steps, because the log's syncs would wait behind one long flush.
 const SYNC_BYTES: u64 = 16 << 20;
@@ -18,9 +19,13 @@ pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured
     while let Some(piece) = state(piece_number) {
         piece_number += 1;
         let piece = piece.map_err(io::Error::other)?;
-        for chunk in piece.chunks(CHUNK_BYTES) {
+        for segment in split(piece) {
             let offset = encoder.offset();
-            let Some(compressed) = encoder.push(chunk)? else {
+            let compressed = match &segment {
+                Segment::Plain(chunk) => encoder.push(chunk)?,
+                Segment::Compressed(frame) => encoder.push_frame(frame)?,
+            };
+            let Some(compressed) = compressed else {
                 continue;
             };
             body_checksum.update(&compressed);
@@ -49,6 +54,20 @@ pub(super) async fn write(file: &dyn File, mut encoder: Encoder, state: Captured
         file.sync().await?;
     }
     Ok((offset + tail.len() as u64, checksum.finalize()))
+}
+
+/// Returns a piece's segments, with the plain ones split into chunks.
+fn split(piece: Piece) -> Vec<Segment> {
+    let mut segments = Vec::new();
+    for segment in piece.0 {
+        match segment {
+            Segment::Plain(bytes) => {
+                segments.extend(bytes.chunks(CHUNK_BYTES).map(|chunk| Segment::Plain(bytes.slice_ref(chunk))));
+            }
+            Segment::Compressed(frame) => segments.push(Segment::Compressed(frame)),
+        }
+    }
+    segments
 }
 
 pub(super) struct Verified {

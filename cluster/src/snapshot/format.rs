@@ -10,7 +10,7 @@
 //! 34  8  XXH3-64 of the compressed state
 //! 42  4  CRC-32 of all above and of the meta part
 //! 46     meta part: onsale.cluster.v1.SnapshotHeader (last log id, membership, log level)
-//!        compressed state (zstd)
+//!        compressed state: one or more zstd frames
 //! ```
 //! All numbers are little-endian.
 //!
@@ -18,7 +18,7 @@
 //! names the log level and the release that supports it. It keeps its position in all later versions, so an old release
 //! can always say which release is needed.
 
-use std::io::{self, Write as _};
+use std::io;
 
 use bytes::{Buf as _, Bytes};
 use futures::TryStreamExt as _;
@@ -30,6 +30,7 @@ use xxhash_rust::xxh3::Xxh3;
 use zstd::stream::raw::{self, InBuffer, Operation as _, OutBuffer};
 
 use crate::machine::ByteStream;
+use crate::piece::{COMPRESSION, Frame};
 use crate::types::SnapshotMeta;
 use crate::wire;
 
@@ -38,8 +39,6 @@ const MAGIC: &[u8; 8] = b"ONSALESN";
 const FIRST_VERSION: u16 = 1;
 const VERSION: u16 = 2;
 const HEADER_BYTES: usize = 46;
-/// The zstd level. It is fast, and halving the size is enough.
-const COMPRESSION: i32 = 1;
 /// Limits what a damaged length can make a reader buffer.
 const META_BYTES_MAX: usize = 16 << 20;
 /// The unit in which files and states are read and written.
@@ -77,7 +76,11 @@ impl From<DecodeError> for io::Error {
 /// Compresses a state chunk by chunk. The file's *head*, its header and metadata, is known only at the end.
 pub(super) struct Encoder {
     head: Vec<u8>,
-    zstd: zstd::stream::write::Encoder<'static, Vec<u8>>,
+    zstd: raw::Encoder<'static>,
+    /// Whether `zstd` has a frame to finish. It has at the start, so that even an empty state has one.
+    is_in_frame: bool,
+    /// The compressed bytes that have not been returned yet.
+    output: Vec<u8>,
     hash: Box<Xxh3>,
     compressed_len: u64,
     state_len: u64,
@@ -100,7 +103,9 @@ impl Encoder {
         head.extend_from_slice(&meta);
         Ok(Encoder {
             head,
-            zstd: zstd::stream::write::Encoder::new(Vec::new(), COMPRESSION)?,
+            zstd: raw::Encoder::new(COMPRESSION)?,
+            is_in_frame: true,
+            output: Vec::new(),
             hash: Box::default(),
             compressed_len: 0,
             state_len: 0,
@@ -115,13 +120,25 @@ impl Encoder {
     /// Adds a part of the state. Returns the compressed bytes once they fill a chunk.
     pub(super) fn push(&mut self, state: &[u8]) -> io::Result<Option<Vec<u8>>> {
         self.state_len += state.len() as u64;
-        self.zstd.write_all(state)?;
-        Ok((self.zstd.get_ref().len() >= CHUNK_BYTES).then(|| self.take()))
+        let mut input = InBuffer::around(state);
+        while input.pos() < state.len() {
+            self.is_in_frame = true;
+            self.zstd.run(&mut input, &mut append_to(&mut self.output))?;
+        }
+        Ok(self.take_chunk())
+    }
+
+    /// Like `push`, for a part that is already compressed, which it copies.
+    pub(super) fn push_frame(&mut self, frame: &Frame) -> io::Result<Option<Vec<u8>>> {
+        self.finish_frame()?;
+        self.state_len += frame.plain_len();
+        self.output.extend_from_slice(frame.as_bytes());
+        Ok(self.take_chunk())
     }
 
     /// Returns the head, and the last compressed bytes.
     pub(super) fn finish(mut self) -> io::Result<(Vec<u8>, Vec<u8>)> {
-        self.zstd.do_finish()?;
+        self.finish_frame()?;
         let tail = self.take();
         let mut head = self.head;
         head[18..26].copy_from_slice(&self.compressed_len.to_le_bytes());
@@ -132,12 +149,32 @@ impl Encoder {
         Ok((head, tail))
     }
 
+    fn finish_frame(&mut self) -> io::Result<()> {
+        while self.is_in_frame {
+            // Only a decoder uses the second argument.
+            let remaining = self.zstd.finish(&mut append_to(&mut self.output), true)?;
+            self.is_in_frame = remaining > 0;
+        }
+        Ok(())
+    }
+
+    fn take_chunk(&mut self) -> Option<Vec<u8>> {
+        (self.output.len() >= CHUNK_BYTES).then(|| self.take())
+    }
+
     fn take(&mut self) -> Vec<u8> {
-        let compressed = std::mem::take(self.zstd.get_mut());
+        let compressed = std::mem::take(&mut self.output);
         self.hash.update(&compressed);
         self.compressed_len += compressed.len() as u64;
         compressed
     }
+}
+
+/// Returns a buffer through which zstd appends to `output`.
+fn append_to(output: &mut Vec<u8>) -> OutBuffer<'_, Vec<u8>> {
+    output.reserve(CHUNK_BYTES);
+    let len = output.len();
+    OutBuffer::around_pos(output, len)
 }
 
 #[derive(Debug, PartialEq)]

@@ -12,6 +12,7 @@ use super::*;
 use crate::components::{Components, Halt, WorkerSpawner};
 use crate::disk::memory::MemoryDisk;
 use crate::machine::{Captured, MachineError, in_one_piece, read_to_end};
+use crate::piece::{Frame, Piece, Segment};
 use crate::production::{NoScope, SystemWallClock, Tcp};
 use crate::shared_level::SharedLevel;
 use crate::types::{CommittedLeaderId, LogId, Membership, Peer, SnapshotMeta, StoredMembership};
@@ -148,7 +149,7 @@ async fn large_snapshot_is_read_in_chunks_and_keeps_the_released_format() {
     let store = store(&disk).await;
     let pieces = Vec::from_iter((0..6).map(piece));
     let expected = pieces.concat();
-    let state: Captured = Arc::new(move |number| pieces.get(number).cloned().map(Ok));
+    let state: Captured = Arc::new(move |number| pieces.get(number).map(|it| Ok(Piece::from(it.clone()))));
     let saved = store.save(GROUP, &meta(1, 9), state).await.unwrap();
     let bytes = read_to_end(saved.clone().stream(usize::MAX)).await.unwrap();
     assert_eq!(saved.checksum(), crc32fast::hash(&bytes));
@@ -168,11 +169,47 @@ async fn large_snapshot_is_read_in_chunks_and_keeps_the_released_format() {
 }
 
 #[tokio::test]
+async fn compressed_segments_are_copied_and_read_as_any_release_does() {
+    let disk = MemoryDisk::new(1);
+    let store = store(&disk).await;
+    // The frames are smaller than a chunk, as large as one and larger. Some are adjacent, and one comes last.
+    let frames = [Bytes::from("seats"), piece(0), piece(1), piece(2)].map(|it| Frame::compress(&it).unwrap());
+    let [small, noise, zeros, last] = frames.clone().map(Segment::Compressed);
+    let plain = |text: &'static str| Segment::Plain(Bytes::from(text));
+    let pieces = [
+        Piece(vec![plain("head"), small, plain("tail")]),
+        Piece(vec![plain("head"), noise, plain(""), zeros]),
+        Piece::from(piece(4)),
+        Piece(vec![last]),
+    ];
+    let expected = [Bytes::from("headseatstailhead"), piece(0), piece(1), piece(4), piece(2)].concat();
+    assert!(pieces.clone().map(|it| it.into_bytes().unwrap()).concat() == expected);
+    let state: Captured = Arc::new(move |number| pieces.get(number).cloned().map(Ok));
+    store.save(GROUP, &meta(1, 9), state).await.unwrap();
+
+    let (_, file) = store.newest(GROUP).await.unwrap().unwrap();
+    assert!(load(&file, 9).await == expected);
+    let bytes = read_to_end(file.stream(usize::MAX)).await.unwrap();
+    assert!(format::decode(GROUP, &bytes).unwrap().1 == expected);
+    let mut compressed = &bytes[46 + usize::from(bytes[14])..];
+    assert!(zstd::decode_all(compressed).unwrap() == expected);
+    let mut stored = Vec::new();
+    while !compressed.is_empty() {
+        let (frame, rest) = compressed.split_at(zstd::zstd_safe::find_frame_compressed_size(compressed).unwrap());
+        stored.push(frame);
+        compressed = rest;
+    }
+    assert_eq!(stored.len(), 7);
+    assert!([1, 3, 4, 6].map(|at: usize| stored[at]) == frames.each_ref().map(Frame::as_bytes));
+}
+
+#[tokio::test]
 async fn failure_in_the_middle_of_a_snapshot_keeps_the_previous_one() {
     let disk = MemoryDisk::new(1);
     let store = store(&disk).await;
     let previous = store.save(GROUP, &meta(1, 9), state_of("state")).await.unwrap();
-    let state: Captured = Arc::new(|number| Some((number < 3).then(|| piece(number)).ok_or(MachineError::Stopped)));
+    let state: Captured =
+        Arc::new(|number| Some((number < 3).then(|| Piece::from(piece(number))).ok_or(MachineError::Stopped)));
     let error = store.save(GROUP, &meta(1, 10), state).await.err().unwrap();
     assert!(error.downcast::<MachineError>().is_ok());
     assert_eq!(disk.names(), [previous.name()]);

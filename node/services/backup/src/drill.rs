@@ -98,7 +98,7 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> Result<()> {
         ..Default::default()
     };
     let (components, registry) = (crate::open_directory(dir).await?, Registry::new());
-    let sales = archiving_sales(&Scratch(Some(dir.to_owned()))).await?;
+    let sales = archiving_sales(Scratch(Some(dir.to_owned())).archive()?).await?;
     let machines = Arc::new(SaleMachines(Arc::clone(&sales)));
     let cluster = Cluster::start(config, components, machines, Default::default(), &registry).await?;
     let check = async {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, ensure};
 use async_trait::async_trait;
 use bytes::Bytes;
+use onsale_actors::archive::Archive;
 use onsale_actors::clock::DisciplinedClock;
 use onsale_actors::faults::Faults;
 use onsale_actors::metrics::SaleMetrics;
@@ -45,11 +46,16 @@ pub async fn idle_sales() -> Result<Arc<Sales>> {
 }
 
 /// Like `idle_sales`, and archives the events that are over once they exceed the memory budget.
-pub(crate) async fn archiving_sales(scratch: &Scratch) -> Result<Arc<Sales>> {
+pub(crate) async fn archiving_sales(archive: Arc<dyn Archive>) -> Result<Arc<Sales>> {
     let config = onsale_actors::Config { archive_after_ms: u64::MAX, ..onsale_actors::Config::default() };
     let sales = start_sales(crate::now_ms(), config).await?;
-    sales.set_archive(scratch.archive()?);
+    sales.set_archive(archive);
     Ok(sales)
+}
+
+/// Returns a new archive for the replays of a group, or `None` for the root group, which has no events.
+pub(crate) fn archive_for(backup: &Backup, group: GroupId) -> Result<Option<Arc<dyn Archive>>> {
+    (group != ROOT_GROUP).then(|| backup.scratch.archive()).transpose()
 }
 
 async fn start_sales(now_ms: u64, config: onsale_actors::Config) -> Result<Arc<Sales>> {
@@ -70,8 +76,22 @@ pub fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 impl Playback {
     /// Loads the group's snapshot at `start`, if it has one, and prepares to replay the entries that follow.
     pub async fn begin(backup: &Backup, group: GroupId, start: &ReplayStart) -> Result<Playback> {
+        Playback::begin_with(backup, group, start, archive_for(backup, group)?).await
+    }
+
+    /// Like `begin`, with the result of `archive_for`. It does not decode the events that an earlier replay has read
+    /// from a snapshot into that archive.
+    pub(crate) async fn begin_with(
+        backup: &Backup,
+        group: GroupId,
+        start: &ReplayStart,
+        archive: Option<Arc<dyn Archive>>,
+    ) -> Result<Playback> {
         let root = StandaloneRoot::default();
-        let sales = if group == ROOT_GROUP { None } else { Some(archiving_sales(&backup.scratch).await?) };
+        let sales = match archive {
+            Some(archive) => Some(archiving_sales(archive).await?),
+            None => None,
+        };
         let machine = match &sales {
             None => root.machine(),
             Some(sales) => SaleMachines(Arc::clone(sales)).machine(group, Arc::new(Leaderless(group))),
@@ -164,7 +184,7 @@ impl Playback {
     /// Returns the state of a sale group.
     pub async fn sales(&self) -> Result<log::GroupSnapshot> {
         let state = self.machine.capture().await?.await?;
-        let pieces = (0..usize::MAX).map_while(&*state).map(|piece| piece.map_err(anyhow::Error::from));
+        let pieces = (0..usize::MAX).map_while(&*state).map(|piece| anyhow::Ok(piece?.into_bytes()?));
         Ok(log::GroupSnapshot::decode(self.scratch.concat(pieces)?)?)
     }
 }

@@ -2,33 +2,48 @@
 //!
 //! The files have no name, so nothing else opens them, and they vanish with the process.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
-use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
+use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
 use onsale_domain::Sale;
 use onsale_log::v1::{GroupSnapshot, SaleSnapshot};
+use onsale_units::lock;
 use prost::Message as _;
+use xxhash_rust::xxh3::xxh3_128;
 
 /// The directory for the files. Without one, the serialised states stay in memory.
 #[derive(Clone, Default)]
 pub struct Scratch(pub Option<PathBuf>);
 
-/// An archive that only appends.
+/// An archive that only appends. Replays that share it decode an event once, until its state changes.
 #[derive(Debug)]
 struct ScratchArchive {
     file: Option<Arc<File>>,
     end: AtomicU64,
+    /// The states that snapshots have had, by their hash. One that only a replay has produced is not listed, because
+    /// nothing has shown that it can be decoded.
+    decoded: Mutex<BTreeMap<u128, Decoded>>,
 }
 
+#[derive(Debug, Default)]
+struct Decoded {
+    /// The event and its actor's summaries, once it is archived.
+    archived: Option<(Archived, Vec<u8>)>,
+    /// Whether a snapshot has had it since the last pruning.
+    is_recent: bool,
+}
+
+#[derive(Clone, Debug)]
 enum Archived {
-    Memory(Vec<u8>),
+    Memory(Bytes),
     File { file: Arc<File>, offset: u64, len: usize },
 }
 
@@ -36,7 +51,7 @@ impl Scratch {
     /// Returns an archive for the finished events of a replay.
     pub fn archive(&self) -> Result<Arc<dyn Archive>> {
         let (file, end) = (self.file()?.map(Arc::new), AtomicU64::new(0));
-        Ok(Arc::new(ScratchArchive { file, end }))
+        Ok(Arc::new(ScratchArchive { file, end, decoded: Mutex::default() }))
     }
 
     /// Concatenates pieces. The result is mapped from a file, so the kernel can drop its pages at any time.
@@ -77,27 +92,55 @@ pub(crate) fn share_unchanged(mut new: SaleSnapshot, old: &SaleSnapshot) -> Sale
     new
 }
 
-impl Archive for ScratchArchive {
-    fn put(&self, bytes: Vec<u8>, _: &[u8], _: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
+/// A replay runs no periodic scans, so it needs no summary.
+fn empty_summary() -> CachedSummary {
+    CachedSummary { content: Box::new(()), until_ms: u64::MAX }
+}
+
+impl ScratchArchive {
+    fn append(&self, bytes: Vec<u8>) -> io::Result<Archived> {
         let Some(file) = self.file.clone() else {
-            return Ok(Box::new(Archived::Memory(bytes)));
+            return Ok(Archived::Memory(bytes.into()));
         };
         let len = bytes.len();
         let offset = self.end.fetch_add(len as u64, Ordering::Relaxed);
         file.write_all_at(&bytes, offset)?;
-        Ok(Box::new(Archived::File { file, offset, len }))
+        Ok(Archived::File { file, offset, len })
+    }
+}
+
+impl Archive for ScratchArchive {
+    fn put(&self, bytes: Vec<u8>, resident: &[u8], _: &CachedSummary) -> io::Result<Box<dyn ArchivedBytes>> {
+        let hash = xxh3_128(&bytes);
+        let archived = self.append(bytes)?;
+        if let Some(decoded) = lock(&self.decoded).get_mut(&hash) {
+            decoded.archived = Some((archived.clone(), resident.to_vec()));
+        }
+        Ok(Box::new(archived))
     }
 
-    /// A replay runs no periodic scans, so it needs no summary.
+    fn reopen(&self, state: &[u8]) -> Option<Reopened> {
+        let mut states = lock(&self.decoded);
+        // The caller decodes a state that is not found.
+        let decoded = states.entry(xxh3_128(state)).or_default();
+        decoded.is_recent = true;
+        let (archived, resident) = decoded.archived.clone()?;
+        Some(Reopened { stored: Box::new(archived), resident, cached: empty_summary() })
+    }
+
+    fn prune(&self) {
+        lock(&self.decoded).retain(|_, decoded| std::mem::take(&mut decoded.is_recent));
+    }
+
     fn note(&self, _: &Sale, _: u64) -> CachedSummary {
-        CachedSummary { content: Box::new(()), until_ms: u64::MAX }
+        empty_summary()
     }
 }
 
 impl ArchivedBytes for Archived {
     fn read(&self) -> io::Result<Vec<u8>> {
         match self {
-            Archived::Memory(bytes) => Ok(bytes.clone()),
+            Archived::Memory(bytes) => Ok(bytes.to_vec()),
             Archived::File { file, offset, len } => {
                 let mut bytes = vec![0; *len];
                 file.read_exact_at(&mut bytes, *offset)?;

@@ -241,6 +241,34 @@ fn scratch_files_return_their_contents_and_have_no_name() {
 }
 
 #[test]
+fn scratch_archive_offers_only_decoded_states_that_the_last_snapshot_had() {
+    let dir = tempfile::tempdir().unwrap();
+    for scratch in [None, Some(dir.path().to_owned())].map(scratch::Scratch) {
+        let archive = scratch.archive().unwrap();
+        let summary = onsale_actors::archive::CachedSummary { content: Box::new(()), until_ms: u64::MAX };
+        // Reads a snapshot as a group does, and returns the states that have to be decoded.
+        let read = |states: &[&'static str]| {
+            let mut decoded = Vec::new();
+            for &state in states {
+                let resident = state.to_uppercase().into_bytes();
+                if let Some(found) = archive.reopen(state.as_bytes()) {
+                    assert_eq!((found.stored.read().unwrap(), found.resident), (Vec::from(state), resident));
+                } else {
+                    archive.put(state.into(), &resident, &summary).unwrap();
+                    decoded.push(state);
+                }
+            }
+            archive.prune();
+            decoded
+        };
+        assert_eq!(read(&["unchanged", "changed"]), ["unchanged", "changed"]);
+        archive.put("replayed".into(), &[], &summary).unwrap();
+        assert_eq!(read(&["unchanged", "replayed"]), ["replayed"]);
+        assert_eq!(read(&["unchanged", "replayed", "changed"]), ["changed"]);
+    }
+}
+
+#[test]
 fn claim_survives_node_replacement_and_refuses_another_cluster() {
     let fixture = Fixture::new();
     let acquire = |incarnations: &[(u64, u64)]| {

@@ -6,7 +6,7 @@ use std::fmt;
 use anyhow::ensure;
 use onsale_map::GroupId;
 
-use crate::playback::Playback;
+use crate::playback::{Playback, archive_for};
 use crate::{Backup, ReplayStart, Span, format_time};
 
 #[derive(Clone, Debug, Default)]
@@ -58,11 +58,16 @@ async fn verify_group(backup: &Backup, group: GroupId, verdict: &mut Verdict) ->
     let starts = history.starts();
     // The digest that the replay reached at the next start, whose snapshot must match it.
     let mut expected = None;
+    // Most finished events are the same in every snapshot, and are decoded only from the first.
+    let archive = archive_for(backup, group)?;
     for (at, start) in starts.iter().enumerate() {
         let next = starts.get(at + 1).map(ReplayStart::first);
         let mut segment = *start;
         segment.end = next.map_or(start.end, |next| next.min(start.end));
-        let mut playback = Playback::begin(backup, group, &segment).await?;
+        let mut playback = Playback::begin_with(backup, group, &segment, archive.clone()).await?;
+        if let Some(archive) = &archive {
+            archive.prune();
+        }
         if let Some(expected) = expected.take() {
             ensure!(
                 playback.digest().await? == expected,

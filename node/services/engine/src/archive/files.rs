@@ -6,7 +6,8 @@
 //!
 //! An attachment is a file with the same key and the same name, except for its extension. Both are pruned together.
 //!
-//! No snapshot refers to a file, so files are not synced. One that is missing or damaged is written again.
+//! The state is stored compressed, in the form that snapshots copy. No snapshot refers to a file, so files are not
+//! synced. One that is missing or damaged is written again.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,8 +15,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::{fs, io};
 
+use bytes::Bytes;
 use onsale_actors::archive::ArchivedBytes;
 use onsale_auth::secret::random;
+use onsale_cluster::piece::{Frame, Segment};
 use onsale_units::lock;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
@@ -47,7 +50,6 @@ struct Usage {
 pub struct File {
     path: PathBuf,
     secret: [u8; 32],
-    state_len: usize,
     _holder: Arc<()>,
 }
 
@@ -83,10 +85,12 @@ impl Directory {
         let path = self.path.join(&name).with_extension(EXTENSION);
         // Hold the name first, so that pruning cannot delete the new file.
         let holder = lock(&self.files).entry(name).or_default().hold();
-        let file = File { path, secret, state_len: state.len(), _holder: holder };
+        let file = File { path, secret, _holder: holder };
 
-        let mut bytes = state;
-        bytes.reserve_exact(summaries.len() + AES_256_GCM.tag_len() + NONCE_LEN);
+        let frame = Frame::compress(&state)?;
+        let mut bytes =
+            Vec::with_capacity(frame.as_bytes().len() + summaries.len() + AES_256_GCM.tag_len() + NONCE_LEN);
+        bytes.extend_from_slice(frame.as_bytes());
         bytes.extend_from_slice(summaries);
         let bytes = file.encrypt(EXTENSION, bytes)?;
 
@@ -98,16 +102,16 @@ impl Directory {
     }
 
     /// Returns the file of exactly this state, and its summaries. It checks the whole file, because the event will
-    /// later be loaded from it.
+    /// later be loaded from it. Only this state gives the key, so nothing is decompressed to compare it.
     pub fn reopen(&self, master: Option<&MasterKeys>, state: &[u8]) -> Option<(File, Vec<u8>)> {
         let (name, secret) = self.name_and_secret(master, state);
         let holder = lock(&self.files).get_mut(&name)?.hold();
         let path = self.path.join(name).with_extension(EXTENSION);
-        let file = File { path, secret, state_len: state.len(), _holder: holder };
-        let contents = file.decrypt(EXTENSION);
+        let file = File { path, secret, _holder: holder };
+        let contents = file.contents();
         let contents = contents.inspect_err(|error| tracing::warn!(%error, "rebuilding the file of an archived event"));
-        let summaries = contents.ok()?.strip_prefix(state)?.to_vec();
-        Some((file, summaries))
+        let (frame, summaries) = contents.ok()?;
+        (frame.plain_len() == state.len() as u64).then(|| (file, summaries.to_vec()))
     }
 
     /// Deletes the files that have had no holder since the last call. The delay lets a stopping node keep them.
@@ -172,6 +176,11 @@ impl File {
         key.map(LessSafeKey::new).map_err(|_| io::Error::other("the key has the wrong length"))
     }
 
+    /// Returns the state and the summaries.
+    fn contents(&self) -> io::Result<(Frame, Bytes)> {
+        Frame::split_from(self.decrypt(EXTENSION)?.into())
+    }
+
     /// Returns the contents of the file with this extension. No file with another one accepts them.
     fn encrypt(&self, extension: &str, mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
         let nonce = random::<NONCE_LEN>().map_err(io::Error::other)?;
@@ -199,9 +208,11 @@ impl File {
 
 impl ArchivedBytes for File {
     fn read(&self) -> io::Result<Vec<u8>> {
-        let mut bytes = self.decrypt(EXTENSION)?;
-        bytes.truncate(self.state_len);
-        Ok(bytes)
+        self.contents()?.0.decompress()
+    }
+
+    fn segment(&self) -> io::Result<Segment> {
+        Ok(Segment::Compressed(self.contents()?.0))
     }
 
     fn attach(&self, name: &str, bytes: Vec<u8>) {
@@ -258,6 +269,19 @@ mod tests {
 
         assert!(Directory::open(dir, 2).unwrap().reopen(Some(&master), STATE).is_none());
         assert!(paths(dir).is_empty());
+    }
+
+    #[test]
+    fn snapshot_gets_the_state_as_it_was_compressed_once_unless_the_file_is_damaged() {
+        let root = tempfile::tempdir().unwrap();
+        let state = STATE.repeat(1_000);
+        let file = Directory::open(root.path(), 1).unwrap().put(None, state.clone(), SUMMARIES).unwrap();
+        assert_eq!(file.segment().unwrap(), Segment::Compressed(Frame::compress(&state).unwrap()));
+        let mut bytes = fs::read(&file.path).unwrap();
+        assert!(bytes.len() < state.len() / 10);
+        bytes[20] ^= 1;
+        fs::write(&file.path, bytes).unwrap();
+        assert!(file.segment().is_err());
     }
 
     #[test]
