@@ -19,7 +19,7 @@ pub enum Segment {
     Compressed(Frame),
 }
 
-/// One whole zstd frame. It has no checksum, so whoever stores it must detect damage.
+/// One whole zstd frame. It has no checksum, so its storage must detect damage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
     bytes: Bytes,
