@@ -14,7 +14,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parent.parent / "peers"))
 
-from data_set import DAY_S, DataSet, Platform
+from data_set import DAY_S, ROUNDS_ON_SALE, DataSet, Platform
 from fill import WANTED_ORDERS, fill
 from measurements import Cost, backup, cost, door_search_ms, join, median_costs, serving
 from processes import RunError
@@ -68,6 +68,19 @@ def compare(small: dict[str, Cost], large: dict[str, Cost], ratio_max: float) ->
     return [name for name, full in large.items() if full.cpu_ms > ratio_max * small[name].cpu_ms]
 
 
+def compare_data(small: Platform, large: Platform) -> None:
+    """Prints how much the data grew. Both sizes have the same events on sale, so that is not exactly `DATA_RATIO`."""
+    before, after = small.snapshot_bytes(), large.snapshot_bytes()
+    print("\n| data | a tenth | full | ratio |\n|---|---|---|---|")
+    for name, tenth, full in [
+        ("state, MB", before.plain / 1e6, after.plain / 1e6),
+        ("state in snapshot files, MB", before.compressed / 1e6, after.compressed / 1e6),
+    ]:
+        print(f"| {name} | {tenth:.2f} | {full:.2f} | {full / tenth:.2f} |")
+    few, many = (it.data.organisers * (it.data.rounds - ROUNDS_ON_SALE) for it in (small, large))
+    print(f"| past events | {few} | {many} | {many / few:.2f} |", flush=True)
+
+
 def measure_start(platform: Platform) -> None:
     with serving(platform) as costs:
         for name, it in costs.items():
@@ -106,6 +119,7 @@ def run(options: argparse.Namespace, directory: Path) -> None:
             peaks.setdefault("joining, on the new node", []).append(peak)
             upkeep.append(costs)
         missed += compare(upkeep[0], upkeep[1], linear)
+    compare_data(small, large)
     print(f"\nbackground CPU after the uses: {idle[0]:.0f} ms a second at a tenth, {idle[1]:.0f} at full size")
     for name, (tenth, full) in peaks.items():
         print(f"peak memory after {name}: {tenth / 1e6:.0f} MB at a tenth, {full / 1e6:.0f} MB at full size")

@@ -3,13 +3,14 @@
 import http.client
 import json
 import secrets
+import struct
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from processes import LOOPBACK, RunError, free_ports
 
@@ -20,6 +21,13 @@ DAY_S = 86_400
 ROUND_S = 18 * DAY_S + DAY_S // 4
 ROUNDS_ON_SALE = 2
 TIMEOUT_S = 1_800
+# The group and the state's two lengths. See cluster/src/snapshot/format.rs.
+SNAPSHOT_HEADER = struct.Struct("<10xI4xQQ")
+
+
+class SnapshotBytes(NamedTuple):
+    compressed: int
+    plain: int
 
 
 @dataclass
@@ -155,6 +163,19 @@ class Platform:
         for group in groups:
             self.call("POST", f"/v1/groups/{group['group_id']}/snapshot")
         wait_for(self.node, "the snapshots are written", lambda: metric(self.node, name) >= written, 0.5)
+
+    def emails_sent(self) -> float:
+        """Counts the emails since the node started."""
+        return metric(self.node, 'onsale_notification_attempts_total{kind="email",outcome="delivered"}')
+
+    def snapshot_bytes(self) -> SnapshotBytes:
+        """Sums the lengths in the header of each group's newest snapshot."""
+        newest: dict[int, tuple[int, int]] = {}
+        for path in sorted(self.node.directory.rglob("*.snap"), key=lambda it: it.stat().st_mtime_ns):
+            with path.open("rb") as file:
+                group, compressed, plain = SNAPSHOT_HEADER.unpack(file.read(SNAPSHOT_HEADER.size))
+            newest[group] = compressed, plain
+        return SnapshotBytes(sum(it[0] for it in newest.values()), sum(it[1] for it in newest.values()))
 
     def wait_until_quiet(self) -> None:
         """Waits until the past events are archived, and background work has caught up."""

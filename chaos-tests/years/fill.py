@@ -128,6 +128,28 @@ class Seller:
             self.platform.call("POST", f"/v1/events/{event}/ledger/transfers", {**paid, "reference": "Settled"})
 
 
+def send_skipped_emails(platform: Platform) -> None:
+    """The years pass without a mail server. The first one gets the confirmations of all events that are on sale."""
+    data, node = platform.data, platform.node
+    orders = data.organisers * min(data.rounds, ROUNDS_ON_SALE) * data.orders_per_event
+
+    def has_sent_more_than(count: float) -> bool:
+        # Nobody reads them, and together they would take gigabytes.
+        for path in (platform.directory / "emails").glob("*.json"):
+            path.unlink()
+        return platform.emails_sent() > count
+
+    with platform.running(node, platform.shop_settings()):
+        wait_for(node, "the node is ready", lambda: node.request("GET", "/readyz"))
+        platform.confirm_time()
+        while (sent := platform.emails_sent()) < orders:
+            wait_for(node, "more emails are sent", partial(has_sent_more_than, sent), 1)
+            time.sleep(1)
+        platform.wait_until_quiet()
+        expect("emails for the orders of current events", platform.emails_sent(), orders)
+        platform.snapshot()
+
+
 def fill(platform: Platform) -> None:
     data, node, directory, program = platform.data, platform.node, platform.directory, platform.node.program
     library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
@@ -168,4 +190,5 @@ def fill(platform: Platform) -> None:
         platform.confirm_time(shift_clock(time.time()))
         platform.wait_until_quiet()
         platform.snapshot()
+    send_skipped_emails(platform)
     platform.save()

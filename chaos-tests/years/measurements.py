@@ -62,6 +62,7 @@ def serving(platform: Platform) -> Iterator[dict[str, Cost]]:
         # An interrupted run may have left its standby node in the map.
         remove_other_nodes(platform)
         rest = cost(node, platform.wait_until_quiet)
+        expect("emails sent after a restart", platform.emails_sent(), 0)
         yield {
             "start-up, until ready": ready,
             "start-up, until idle": Cost(ready.cpu_ms + rest.cpu_ms, ready.wall_ms + rest.wall_ms),
