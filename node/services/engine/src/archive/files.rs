@@ -343,7 +343,7 @@ mod tests {
         let directory = Directory::open(dir, 1).unwrap();
         assert_eq!(paths(dir), [left.as_path()]);
         let put = |state: &[u8]| directory.put(None, state.to_vec(), SUMMARIES).unwrap();
-        // A move has two copies of an event, which share a file.
+        // Installing a snapshot can archive a state that is still in use. Both holders share a file.
         let (held, copy, resumed) = (put(b"held"), put(b"held"), put(b"resumed"));
         drop((copy, resumed));
         directory.prune();
