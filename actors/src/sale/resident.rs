@@ -1,6 +1,6 @@
 //! The summaries that an actor keeps in memory while its sale is archived, and their encoding for the archive.
 //!
-//! Only the version of the program that wrote them reads them. After a change, raise `FORMAT` in `engine::archive`.
+//! Only the build of the program that wrote them reads them, so the encoding may change freely.
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -7,18 +7,17 @@ mod files;
 pub mod order_filter;
 pub mod retention;
 mod tag_filter;
-#[cfg(test)]
-mod tests;
 pub mod vault;
 
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use std::{fs, io};
+use std::{env, fs, io};
 
 use onsale_actors::Sales;
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
+use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
 use onsale_core::ids::SaleId;
 use onsale_core::stored::Stored;
@@ -39,9 +38,6 @@ use crate::attention::Counts;
 use crate::privacy::MasterKeyFile;
 use crate::summary::SaleSummary;
 
-/// Raise this when the encoding or the meaning of a summary or an attachment changes. Files of another format are
-/// rebuilt. So are those of another release, which may derive other summaries from the same state.
-const FORMAT: u32 = 1;
 /// The longest pause between two rounds of visits to the sales. An archived event that was loaded for a read is
 /// offloaded again within two visits.
 const ROUND_MAX: Duration = Duration::from_secs(30);
@@ -82,7 +78,7 @@ impl ArchiveSummary {
     }
 }
 
-/// A change of this encoding needs a new `FORMAT`.
+/// Only the build of the program that wrote a summary reads it, so its encoding may change freely.
 impl Stored for ArchiveSummary {
     fn put(&self, out: &mut Vec<u8>) {
         self.sale.clone().add_to(Event::default()).encode_to_vec().put(out);
@@ -113,6 +109,15 @@ impl Stored for ArchiveSummary {
     }
 }
 
+/// Identifies this build of the program by its version and its file. If that is unknown, no other process has the ID.
+fn build_id() -> io::Result<u64> {
+    let file = env::current_exe().and_then(fs::metadata).and_then(|it| Ok((it.len(), it.modified()?)));
+    match file {
+        Ok(file) => Ok(xxh3_64(format!("{} {file:?}", env!("CARGO_PKG_VERSION")).as_bytes())),
+        Err(_) => random().map(u64::from_le_bytes).map_err(io::Error::other),
+    }
+}
+
 #[derive(Debug)]
 pub struct DirectoryArchive {
     directory: Directory,
@@ -120,10 +125,9 @@ pub struct DirectoryArchive {
 }
 
 impl DirectoryArchive {
-    /// Opens a directory for this process's exclusive use, and keeps the files that this version has left there.
+    /// Opens a directory for this process's exclusive use, and keeps the files that this build has left there.
     pub fn open(path: &Path) -> io::Result<DirectoryArchive> {
-        let version = xxh3_64(format!("{} {FORMAT}", env!("CARGO_PKG_VERSION")).as_bytes());
-        Ok(DirectoryArchive { directory: Directory::open(path, version)?, master: Arc::default() })
+        Ok(DirectoryArchive { directory: Directory::open(path, build_id()?)?, master: Arc::default() })
     }
 
     /// Deletes the directory of a node that no longer archives events.

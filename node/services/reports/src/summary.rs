@@ -28,8 +28,8 @@ pub trait Summary: Clone + Send + Sync + 'static {
     }
 }
 
-/// A summary that is stored with an archived event, because a report needs it for many events at once. A change of its
-/// encoding or its meaning needs a new `FORMAT` in `engine::archive`.
+/// A summary that is stored with an archived event, because a report needs it for many events at once. Only the
+/// build that wrote it reads it, so its encoding may change freely.
 pub trait LastingSummary: Summary {
     /// One word, which no other summary has.
     const NAME: &'static str;

@@ -1,6 +1,6 @@
 //! Stores archived events with their summaries in encrypted files, which outlive the process.
 //!
-//! A file's name and key are derived from the event's whole state, the master key and the program's version. Only a
+//! A file's name and key are derived from the event's whole state, the master key and the program's build. Only a
 //! reader who already has that state, from a snapshot, can find and open the file. So a stale or foreign file is never
 //! taken for the current one, and a file with erased data is unreadable once the old snapshot and log are gone.
 //!
@@ -31,8 +31,8 @@ const EXTENSION: &str = "sealed";
 #[derive(Debug)]
 pub struct Directory {
     path: PathBuf,
-    /// Identifies the program's version, and starts the name of every file.
-    version: String,
+    /// Identifies the program's build, and starts the name of every file.
+    build: String,
     next_draft: AtomicU64,
     /// By name, without the extension.
     files: Mutex<BTreeMap<String, Usage>>,
@@ -61,9 +61,9 @@ impl Usage {
 }
 
 impl Directory {
-    /// Deletes unfinished files and those of other versions, which may have summarised events differently.
-    pub fn open(path: &Path, version: u64) -> io::Result<Directory> {
-        let (version, mut files) = (format!("{version:016x}"), BTreeMap::new());
+    /// Deletes unfinished files and those of other builds, which may have summarised events differently.
+    pub fn open(path: &Path, build: u64) -> io::Result<Directory> {
+        let (build, mut files) = (format!("{build:016x}"), BTreeMap::new());
         let entries = match fs::read_dir(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             entries => Some(entries?),
@@ -71,13 +71,13 @@ impl Directory {
         for entry in entries.into_iter().flatten() {
             let entry = entry?;
             match entry.file_name().into_string() {
-                Ok(name) if name.starts_with(&version) => {
+                Ok(name) if name.starts_with(&build) => {
                     files.insert(stem(&name).to_owned(), Usage::default());
                 }
                 _ => remove(&entry.path()),
             }
         }
-        Ok(Directory { path: path.to_owned(), version, next_draft: AtomicU64::new(1), files: Mutex::new(files) })
+        Ok(Directory { path: path.to_owned(), build, next_draft: AtomicU64::new(1), files: Mutex::new(files) })
     }
 
     pub fn put(&self, master: Option<&MasterKeys>, state: Vec<u8>, summaries: &[u8]) -> io::Result<File> {
@@ -153,10 +153,10 @@ impl Directory {
         let key = master.map_or([0; 32], |it| it.derive_current("archive", &[]));
         let (key, hash) = (hmac::Key::new(hmac::HMAC_SHA256, &key), xxh3_128(state));
         let derive = |purpose: &str| -> [u8; 32] {
-            let tag = hmac::sign(&key, format!("{purpose} {} {hash:032x}", self.version).as_bytes());
+            let tag = hmac::sign(&key, format!("{purpose} {} {hash:032x}", self.build).as_bytes());
             std::array::from_fn(|at| tag.as_ref()[at])
         };
-        (format!("{}-{}", self.version, hex::encode(&derive("name")[..16])), derive("key"))
+        (format!("{}-{}", self.build, hex::encode(&derive("name")[..16])), derive("key"))
     }
 }
 
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn file_outlives_a_restart_but_opens_only_for_its_state_key_and_version() {
+    fn file_outlives_a_restart_but_opens_only_for_its_state_key_and_build() {
         let root = tempfile::tempdir().unwrap();
         let (dir, master) = (root.path(), MasterKeys::unlock(&[[1; 32], [2; 32]], None).unwrap());
         let path = leave_file(dir, Some(&master));
