@@ -256,8 +256,8 @@ impl Sale {
         if !request.command.kind().is_for_organisers() && self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        if self.extensions.sellers.is_some() {
-            self.check_new_business(request)?;
+        if let Some(sellers) = &self.extensions.sellers {
+            sellers.check_new_business(request)?;
         }
         match &request.command {
             Command::OpenSale => self.open_sale(changes),

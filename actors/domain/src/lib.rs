@@ -35,6 +35,11 @@
 //! ```
 //!
 //! To reach a later subject, code calls `sale::reactions` or `sale::inquiries`.
+//!
+//! Logic that needs one part of the state is a method of that part, or takes it as a parameter. Logic that reads only
+//! what a view in `sale::parts` borrows is a method of that view. `Sale` has the commands and the steps that span
+//! parts, the queries that fit no view, the `pub` methods that other crates call, and accessors of one line. The same
+//! script enforces this, except in `customers`.
 
 #![forbid(unsafe_code)]
 #![deny(

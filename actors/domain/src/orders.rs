@@ -21,7 +21,6 @@ pub(crate) mod ticket_records;
 pub(crate) mod tickets;
 pub mod till;
 pub mod vault;
-mod waitlist_holds;
 
 pub use group_records::{Group, GroupMembership, GroupStage};
 pub use history::{OrderEnding, OrderHistory};

@@ -87,6 +87,16 @@ impl Protocol {
     pub fn transaction(&self, id: TransactionId) -> Option<&Transaction> {
         self.open.get(&id).or_else(|| self.closed.get(&id))
     }
+
+    /// Refuses new work while too much is under way. Replies are never refused, because the peers' work bounds them.
+    pub(crate) fn check_capacity(&self) -> Result<(), Rejection> {
+        let protocol = self;
+        let packets: usize = protocol.outgoing.values().map(VecDeque::len).sum();
+        if packets.max(protocol.open.len()) >= BACKLOG_MAX {
+            return Err(Rejection::TooMuchToKeep { max: BACKLOG_MAX as u32 });
+        }
+        Ok(())
+    }
 }
 
 impl Sale {
@@ -98,16 +108,6 @@ impl Sale {
     pub(crate) fn protocol_mut(&mut self) -> &mut Protocol {
         self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.protocol)
-    }
-
-    /// Refuses new work while too much is under way. Replies are never refused, because the peers' work bounds them.
-    pub(crate) fn check_protocol_capacity(&self) -> Result<(), Rejection> {
-        let protocol = self.protocol();
-        let packets: usize = protocol.outgoing.values().map(VecDeque::len).sum();
-        if packets.max(protocol.open.len()) >= BACKLOG_MAX {
-            return Err(Rejection::TooMuchToKeep { max: BACKLOG_MAX as u32 });
-        }
-        Ok(())
     }
 
     pub(crate) fn next_serial(&mut self) -> Serial {

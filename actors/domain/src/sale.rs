@@ -13,6 +13,7 @@ mod image;
 mod inquiries;
 pub mod invariants;
 pub mod organiser;
+pub(crate) mod parts;
 mod reactions;
 pub mod references;
 mod sizes;
@@ -134,9 +135,9 @@ impl Sale {
             let kept = Arc::make_mut(&mut self.extensions.kept_numbers);
             kept.extend(self.ticket_codes.generations());
         }
-        let had_keyed_numbers = self.has_keyed_numbers();
+        let had_keyed_numbers = self.ticket_book().has_keyed_numbers();
         self.level = self.level.max(level);
-        if self.has_keyed_numbers() && !had_keyed_numbers {
+        if self.ticket_book().has_keyed_numbers() && !had_keyed_numbers {
             self.keep_public_numbers();
         }
         self.idempotency.raise_level(self.level);

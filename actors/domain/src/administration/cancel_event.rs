@@ -10,7 +10,7 @@ use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> CommandResult {
-        self.check_not_gift_cards()?;
+        self.stored_value().check_not_gift_cards()?;
         self.checks_passed = true;
         let header = &mut self.after_sale.header;
         // Resetting `swept` makes `SweepOrders` start again at the first order.

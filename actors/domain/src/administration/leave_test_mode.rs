@@ -19,7 +19,7 @@ impl Sale {
         if !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         self.check_no_import()?;
 
         self.checks_passed = true;

@@ -18,7 +18,7 @@ impl Sale {
         if self.directory_version() != new.replaces {
             return success();
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         if let Some(policy) = &new.policy {
             if !policy.is_sound() || policy.inventory != self.policy().inventory {
                 return Err(Rejection::RulesInvalid);

@@ -23,13 +23,13 @@ impl Sale {
             return Ok(true);
         }
         if !list.list.suits_gift_cards() {
-            self.check_not_gift_cards()?;
+            self.stored_value().check_not_gift_cards()?;
         }
         let prices = self.orders.prices().filter(|prices| {
             prices.are_used()
                 || !self.after_sale.transfers.is_empty()
                 || !self.after_sale.vouchers.is_empty()
-                || self.gift_entries().next().is_some()
+                || self.stored_value().gift_entries().next().is_some()
         });
         if let Some(current) = prices.and_then(|prices| prices.list(prices.version())) {
             // Earnings in two currencies cannot be added up.

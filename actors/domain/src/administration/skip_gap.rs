@@ -48,7 +48,8 @@ impl Sale {
         let Some((hold, partner)) = self.payment(order).map(|it| (it.hold, it.partner)) else { return };
         if let Ok(held) = self.seating.check_hold(hold, partner) {
             self.move_deadline(held, until_ms, changes);
-            self.change_payment(order, |payment| payment.details.get_or_insert_default().keep_until_ms = until_ms);
+            self.edit_orders()
+                .change_payment(order, |payment| payment.details.get_or_insert_default().keep_until_ms = until_ms);
         }
     }
 
@@ -91,7 +92,7 @@ impl Sale {
             }
         }
         for order in orders {
-            self.change_payment(order, |payment| postpone(payment, gap_ms));
+            self.edit_orders().change_payment(order, |payment| postpone(payment, gap_ms));
         }
         self.expire_due(changes);
         self.run_room_timers(changes);

@@ -80,7 +80,7 @@ impl Sale {
     /// Ends an offline box office's open lease, which would block a refund.
     pub(crate) fn force_lease_end(&mut self, order: OrderId, changes: &mut Vec<Change>) {
         if self.check_unleased(order).is_err() {
-            self.change_lease(order, |lease| lease.stage = LeaseStage::Forced);
+            self.edit_orders().change_lease(order, |lease| lease.stage = LeaseStage::Forced);
             if self.has(Feature::UnsoldLeaseTickets) {
                 // Unsold tickets are removed first, because nobody is owed a refund for them.
                 let _freed = self.close_lease(order, LeaseStage::Forced, changes);

@@ -16,6 +16,7 @@ use crate::command::service::CommandResult;
 use crate::event::on_sale::SaleAction;
 use crate::holds::cart::CounterCart;
 use crate::sale::Sale;
+use crate::sale::parts::Contacts;
 
 impl Sale {
     pub(crate) fn hold_at_counter(
@@ -27,7 +28,7 @@ impl Sale {
     ) -> CommandResult {
         // A cart that replaces a live hold keeps that hold's ID and channel. `BuyerId(0)` is anonymous.
         let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {
-            Some(id) => Some(self.check_cart(id, request.partner)?.hold().clone()),
+            Some(id) => Some(self.contacts().check_cart(id, request.partner)?.hold().clone()),
             None => None,
         };
         let request = &Request { channel: old.as_ref().map_or(request.channel, |old| old.channel), ..request.clone() };
@@ -46,7 +47,7 @@ impl Sale {
         let mut named = Vec::from_iter(cart.seats.iter().map(run));
         named.sort_unstable_by_key(|run| (run.section, run.first));
         let house_seats = if cart.takes_house_seats { SeatRuns::from_slice(&named) } else { SeatRuns::default() };
-        let is_reserved = old.as_ref().is_some_and(|old| self.is_within_reservation(old, cart, &named));
+        let is_reserved = old.as_ref().is_some_and(|old| self.contacts().is_within_reservation(old, cart, &named));
 
         // Temporarily unblock (*lend*) the named house seats. If no other seat is named, the cart has only house seats.
         self.with_house_seats(&house_seats, changes, |sale, changes| {
@@ -74,17 +75,19 @@ impl Sale {
             // Each change restarts the hold's timer (a TTL of 0 means the default). A reservation keeps its deadline.
             if let Ok(held) = sale.seating.check_hold(old.id, old.partner)
                 && let Ok(deadline_ms) = sale.seating.check_extension(&held, 0, sale.now_ms)
-                && !sale.is_reservation(old)
+                && !sale.contacts().is_reservation(old)
             {
                 sale.move_deadline(held, deadline_ms, changes);
             }
             Ok(done.seats)
         })
     }
+}
 
+impl Contacts<'_> {
     /// Returns whether a cart only drops tickets of a reservation (a cart kept under a customer's name, to be paid
     /// later) or changes their types, which is part of collecting it.
-    fn is_within_reservation(&self, old: &Hold, cart: &CounterCart, named: &[SeatRun]) -> bool {
+    fn is_within_reservation(self, old: &Hold, cart: &CounterCart, named: &[SeatRun]) -> bool {
         let mut places = named.to_vec();
         for line in &cart.lines {
             match *line {
@@ -94,11 +97,11 @@ impl Sale {
             }
         }
         // Seats that were taken as complimentary must not be sold ahead of the public.
-        let was_free = self.price_of_hold(old.id).is_some_and(|it| it.price.total == 0);
-        let held = self.seating.check_hold(old.id, old.partner);
+        let was_free = self.book.pricing().price_of_hold(old.id).is_some_and(|it| it.price.total == 0);
+        let held = self.book.seating.check_hold(old.id, old.partner);
         self.is_reservation(old)
             && !was_free
             && !cart.is_complimentary
-            && held.is_ok_and(|held| self.seating.check_partial_release(&held, &places).is_ok())
+            && held.is_ok_and(|held| self.book.seating.check_partial_release(&held, &places).is_ok())
     }
 }

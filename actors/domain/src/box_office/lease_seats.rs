@@ -30,7 +30,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         self.check_on_sale(SaleAction::Counter, [], self.now_ms)?;
-        self.check_not_gift_cards()?;
+        self.stored_value().check_not_gift_cards()?;
         let seller = self.policy().seller(request.partner);
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
             return Err(Rejection::NoPointOfSale);
@@ -39,8 +39,8 @@ impl Sale {
         let new = self.orders.check_new(order)?;
         // The order is placed through a temporary hold with an anonymous buyer.
         let hold = self.transient_hold(HoldId(order.0), BuyerId(0), request.partner, request.channel);
-        self.check_new_hold_id(hold.id)?;
-        let places = self.check_exact_seats(&hold, seats)?;
+        self.seats().check_new_hold_id(hold.id)?;
+        let places = self.seats().check_exact_seats(&hold, seats)?;
         self.seating.check_single(&places)?;
         self.check_sellable(&places, &[], request.channel)?;
         let left = self.seating.quota_left(request.channel);
@@ -48,7 +48,7 @@ impl Sale {
             return Err(Rejection::ChannelQuota { left });
         }
         let price = self.list_price(&places, core::iter::repeat(""), None)?;
-        if price.as_ref().is_some_and(|it| self.needs_group(it)) {
+        if price.as_ref().is_some_and(|it| self.order_terms().needs_group(it)) {
             return Err(Rejection::GroupOpen);
         }
         self.check_places_on_sale(SaleAction::Counter, &places, price.as_ref())?;

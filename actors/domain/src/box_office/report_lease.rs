@@ -19,6 +19,7 @@ use crate::orders::TicketRecord;
 use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Lease, LeaseStage, Reversal, ReversalReason};
+use crate::sale::parts::OrderEditor;
 
 impl Sale {
     pub(crate) fn report_lease(
@@ -38,7 +39,7 @@ impl Sale {
 
         self.checks_passed = true;
         let mut newly_lost = Vec::new();
-        self.change_lease(order, |lease| {
+        self.edit_orders().change_lease(order, |lease| {
             // True only in mutation tests.
             if planted(Bug::EarlierReportForgotten) {
                 lease.sold.clear();
@@ -64,7 +65,7 @@ impl Sale {
     /// Records a refund for tickets that were reclaimed as unsold although buyers had paid for them. The box office
     /// owes exactly what it collected, so no account changes.
     fn owe_for_lost(&mut self, order: OrderId, places: &[u16]) {
-        let unsold = self.recorded_money(order).map_or(&[][..], |money| &money.unsold);
+        let unsold = self.order_book().recorded_money(order).map_or(&[][..], |money| &money.unsold);
         let amount = sum(places.iter().filter_map(|place| {
             let at = unsold.binary_search_by_key(place, |it| it.0).ok()?;
             unsold.get(at).map(|(_, price)| *price)
@@ -74,14 +75,14 @@ impl Sale {
         }
         let (mut money, at_ms) = (self.money_of(order), self.now_ms);
         money.unpaid = money.unpaid.saturating_add(amount);
-        self.feed_refund(order, money.reversals.len() as u32);
+        self.edit_orders().feed_refund(order, money.reversals.len() as u32);
         money.reversals.push(Reversal {
             at_ms,
             by_partner: amount,
             uncollected: amount.saturating_neg(),
             ..Reversal::default()
         });
-        self.put_money(order, money);
+        self.edit_orders().put_money(order, money);
         self.change_after_sale_record(order, |record| {
             record.returned = record.returned.saturating_add(amount);
             // The first entry is the money that the box office collected, and negative ones are its refunds.
@@ -106,10 +107,6 @@ impl Sale {
             .collect()
     }
 
-    pub(crate) fn change_lease(&mut self, order: OrderId, change: impl FnMut(&mut Lease)) {
-        self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
-    }
-
     pub(crate) fn close_lease(
         &mut self,
         order: OrderId,
@@ -117,7 +114,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         self.checks_passed = true;
-        self.change_lease(order, |lease| lease.stage = stage);
+        self.edit_orders().change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);
         match self.check_removal(order, &unsold, Repricing::Keep) {
             // The guard is needed because an empty list asks `check_removal` for all tickets.
@@ -127,10 +124,10 @@ impl Sale {
                     let (gross, net) = (plan.refund(), sum(plan.prices.values().copied()));
                     let mut money = self.money_of(order);
                     for (place, price) in &plan.prices {
-                        let price = self.round_down_to_step(order, prorate(*price, gross, net));
+                        let price = self.pricing().round_down_to_step(order, prorate(*price, gross, net));
                         money.unsold.push((*place, price));
                     }
-                    self.put_money(order, money);
+                    self.edit_orders().put_money(order, money);
                 }
                 let (seats, _) = self.apply_removal(plan.with_reason(ReversalReason::Unsold), 0, changes);
                 self.post(Cause::Return, order);
@@ -138,5 +135,11 @@ impl Sale {
             }
             _ => success(),
         }
+    }
+}
+
+impl OrderEditor<'_> {
+    pub(crate) fn change_lease(&mut self, order: OrderId, change: impl FnMut(&mut Lease)) {
+        self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
     }
 }

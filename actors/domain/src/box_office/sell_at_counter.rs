@@ -44,7 +44,7 @@ impl Sale {
         });
         let people = group_tickets.filter(|(place, _)| !self.seating.is_add_on(place.section)).count();
         let needed = if priced.price.total == 0 { 0 } else { groups.buyers.into() };
-        self.needs_group(&priced.price).then_some((people, needed))
+        self.order_terms().needs_group(&priced.price).then_some((people, needed))
     }
 
     /// `voucher` is a voucher's key, and the most that the buyer has agreed to pay on top of it.
@@ -57,7 +57,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         self.with_till_entries(tender, Purpose::Sale, &[order], |sale| {
-            let held = sale.check_counter_hold(hold, request.partner)?;
+            let held = sale.contacts().check_counter_hold(hold, request.partner)?;
             sale.check_checkout(held.hold())?;
             sale.orders.check_no_open_payment(hold)?;
             let new = sale.orders.check_new(order)?;
@@ -77,7 +77,7 @@ impl Sale {
                 sale.sell(held.sold_by(partner), order, new, payment, changes).seats
             };
             if group.is_some() {
-                sale.end_group_wait(order, GroupStage::Complete);
+                sale.edit_orders().end_group_wait(order, GroupStage::Complete);
             }
             let reserved = sale.take_reservation_contact(hold);
             let contact = contact.or(reserved.as_ref());

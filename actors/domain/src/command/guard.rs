@@ -20,14 +20,9 @@ use crate::command::{Command, Request};
 use crate::exchanges::make_deal::MakeDeal;
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
+use crate::sale::parts::Commitments;
 
 impl Sale {
-    /// Returns whether any check here can fail. `guard_import` makes `seasons` present during an import too.
-    #[inline]
-    pub(crate) fn needs_guard(&self) -> bool {
-        self.seasons.is_some() || !self.protocol().open.is_empty() || self.has_awaited_baskets()
-    }
-
     #[inline(never)]
     pub(crate) fn decide_guarded(
         &mut self,
@@ -42,9 +37,9 @@ impl Sale {
         use Command::*;
         match command {
             ExtendHold { hold, .. } | ReleaseHold { hold } | ReleaseSeats { hold, .. } => {
-                self.check_unpinned_hold(*hold, partner)
+                self.commitments().check_unpinned_hold(*hold, partner)
             }
-            ChangeHold(change) => self.check_unpinned_hold(change.hold, partner),
+            ChangeHold(change) => self.commitments().check_unpinned_hold(change.hold, partner),
             ConfirmHold { hold, order, .. } | StartPayment { hold, order, .. } => {
                 self.check_unpinned_checkout(*hold, *order, partner)
             }
@@ -66,7 +61,7 @@ impl Sale {
 
     /// Refuses while any season ticket is being bought or cancelled, or a basket or an exchange has pinned a hold.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
-        if !self.basket_holds().is_empty()
+        if !self.commitments().basket_holds().is_empty()
             || self.seasons.as_ref().is_some_and(|seasons| !seasons.is_idle())
             || self.exchange_holds().next().is_some()
         {
@@ -82,7 +77,7 @@ impl Sale {
         order: OrderId,
         partner: PartnerId,
     ) -> Result<(), Rejection> {
-        self.check_unpinned_hold(hold, partner)?;
+        self.commitments().check_unpinned_hold(hold, partner)?;
         self.check_unclaimed(order)
     }
 
@@ -94,41 +89,11 @@ impl Sale {
         }
     }
 
-    /// Refuses an online scan of a pinned order. An offline scan has already happened.
-    pub(crate) fn check_unpinned_scan(&self, ticket: TicketNumber, scan: &Scan) -> Result<(), Rejection> {
-        match self.nth_order(ticket.order) {
-            Some(order) if !scan.is_offline => self.check_unpinned_order(order),
-            _ => Ok(()),
-        }
-    }
-
-    /// Rejects the partner's own hold if it is pinned or waits for a basket's bank transfer. The command itself rejects
-    /// another partner's hold.
-    ///
-    /// A waiting hold is not pinned, but it must still match the basket when the money arrives. The payment is stored
-    /// only in the basket's first event, so `check_no_open_payment` does not protect the holds of the others.
-    pub(crate) fn check_unpinned_hold(&self, id: HoldId, partner: PartnerId) -> Result<(), Rejection> {
-        match self.seating.hold(id) {
-            Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => Err(Rejection::PaymentOpen),
-            Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => Err(Rejection::SeasonUnderWay),
-            _ => Ok(()),
-        }
-    }
-
-    /// Rejects an order whose season ticket is pinned, or whose import is being undone.
-    pub(crate) fn check_unpinned_order(&self, order: OrderId) -> Result<(), Rejection> {
-        self.check_not_being_undone(order)?;
-        match self.season(order) {
-            Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
-            _ => Ok(()),
-        }
-    }
-
     /// Rejects an order ID that an exchange, a basket, a season ticket or the undoing of an import has claimed.
     pub(crate) fn check_unclaimed(&self, order: OrderId) -> Result<(), Rejection> {
         self.check_no_exchange_into(order)?;
-        self.check_no_basket_into(order)?;
-        self.check_unpinned_order(order).map_err(|_| Rejection::OrderIdInUse)
+        self.commitments().check_no_basket_into(order)?;
+        self.commitments().check_unpinned_order(order).map_err(|_| Rejection::OrderIdInUse)
     }
 
     /// Refuses to return one part of a season ticket, unless its event was postponed or cancelled.
@@ -140,14 +105,56 @@ impl Sale {
     ) -> Result<(), Rejection> {
         match self.check_standalone(order, partner) {
             Err(_) if self.has(Feature::ExcusedReturns) && self.has_full_refund(order, now_ms) => {
-                self.check_unpinned_order(order)
+                self.commitments().check_unpinned_order(order)
             }
             checked => checked,
         }
     }
 
-    /// Refuses the partner's order if it is a part of a season ticket, and any order whose import is being undone.
     pub(crate) fn check_standalone(&self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
+        self.commitments().check_standalone(order, partner)
+    }
+}
+
+impl Commitments<'_> {
+    /// Returns whether any check here can fail. `guard_import` makes `seasons` present during an import too.
+    #[inline]
+    pub(crate) fn needs_guard(self) -> bool {
+        self.seasons.is_some() || !self.protocol.open.is_empty() || self.baskets.has_awaited()
+    }
+
+    /// Refuses an online scan of a pinned order. An offline scan has already happened.
+    pub(crate) fn check_unpinned_scan(self, ticket: TicketNumber, scan: &Scan) -> Result<(), Rejection> {
+        match self.book.orders.nth(ticket.order) {
+            Some(order) if !scan.is_offline => self.check_unpinned_order(order),
+            _ => Ok(()),
+        }
+    }
+
+    /// Rejects the partner's own hold if it is pinned or waits for a basket's bank transfer. The command itself rejects
+    /// another partner's hold.
+    ///
+    /// A waiting hold is not pinned, but it must still match the basket when the money arrives. The payment is stored
+    /// only in the basket's first event, so `check_no_open_payment` does not protect the holds of the others.
+    pub(crate) fn check_unpinned_hold(self, id: HoldId, partner: PartnerId) -> Result<(), Rejection> {
+        match self.book.seating.hold(id) {
+            Some(hold) if hold.partner == partner && self.awaited_basket(id).is_some() => Err(Rejection::PaymentOpen),
+            Some(hold) if hold.deadline_ms == PINNED_MS && hold.partner == partner => Err(Rejection::SeasonUnderWay),
+            _ => Ok(()),
+        }
+    }
+
+    /// Rejects an order whose season ticket is pinned, or whose import is being undone.
+    pub(crate) fn check_unpinned_order(self, order: OrderId) -> Result<(), Rejection> {
+        self.check_not_being_undone(order)?;
+        match self.season(order) {
+            Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses the partner's order if it is a part of a season ticket, and any order whose import is being undone.
+    pub(crate) fn check_standalone(self, order: OrderId, partner: PartnerId) -> Result<(), Rejection> {
         match self.season(order) {
             Some(season) if season.standing == SeasonStatus::Sold && season.terms.partner == partner => {
                 Err(season.redirect_to_coordinator())

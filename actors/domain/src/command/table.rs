@@ -82,7 +82,7 @@ with_organiser_commands! {
     13 GiveTicket "give_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>> }
         // A transfer could invalidate a pending season cancellation that this event has already agreed to.
-        seasons: sale.check_unpinned_order(*order), apply: sale.give_ticket(partner, *order, *place, holder.as_ref());
+        seasons: sale.commitments().check_unpinned_order(*order), apply: sale.give_ticket(partner, *order, *place, holder.as_ref());
     14 OfferTicket "offer_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, price: Option<i64> }
         seasons: sale.check_standalone(*order, partner), apply: sale.offer_ticket(partner, *order, *place, *price);
@@ -168,7 +168,7 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.record_receipt(*order, destination, text);
     82 RecordScan "record_scan" Operator Neither Repeated Other 2 =>
         { ticket: TicketNumber, generation: u16, scan: Scan }
-        seasons: sale.check_unpinned_scan(*ticket, scan), apply: sale.record_scan(*ticket, *generation, scan);
+        seasons: sale.commitments().check_unpinned_scan(*ticket, scan), apply: sale.record_scan(*ticket, *generation, scan);
     83 RecordDispute "record_dispute" Provider Frees Repeated Other 2 =>
         { order: OrderId, charge: ChargeName, dispute: Dispute }
         seasons: Ok(()), apply: sale.record_dispute(*order, charge, *dispute, changes);
@@ -323,7 +323,7 @@ with_organiser_commands! {
     // `GiveTicket` with the contact of the recipient.
     118 SendTicket "send_ticket" Partner Neither Remembered Other 3 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, recipient: Arc<Envelope> }
-        seasons: sale.check_unpinned_order(*order),
+        seasons: sale.commitments().check_unpinned_order(*order),
         apply: sale.send_ticket(partner, *order, *place, holder.as_ref(), recipient);
     119 DescribeVisitor "describe_visitor" Partner Neither Repeated Other 3 =>
         { visitor: VisitorId, contact: Arc<Envelope> }
@@ -403,7 +403,7 @@ with_organiser_commands! {
             contact, holders, changes);
     142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
         { hold: HoldId, email: EmailTags } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
-        seasons: sale.check_unpinned_hold(*hold, partner),
+        seasons: sale.commitments().check_unpinned_hold(*hold, partner),
         apply: sale.drop_used_discounts(partner, *hold, *email, used_elsewhere);
     143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
         { resets: u32, orders: crate::money::invoicing::FiledInvoices }
@@ -429,14 +429,14 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.check_out(tickets);
     152 OfferGift "offer_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, recipient: Arc<Envelope> }
-        seasons: sale.check_unpinned_order(*order), apply: sale.offer_gift(partner, *order, *place, recipient);
+        seasons: sale.commitments().check_unpinned_order(*order), apply: sale.offer_gift(partner, *order, *place, recipient);
     153 AcceptGift "accept_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, gift: u32, holder: Option<Arc<Envelope>>, recipient: Option<Arc<Envelope>> }
-        seasons: sale.check_unpinned_order(*order),
+        seasons: sale.commitments().check_unpinned_order(*order),
         apply: sale.accept_gift(partner, *order, *place, *gift, holder.as_ref(), recipient.as_ref());
     154 EndGift "end_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, gift: u32, by_giver: bool }
-        seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, *order, *place, *gift, *by_giver);
+        seasons: sale.commitments().check_unpinned_order(*order), apply: sale.end_gift(partner, *order, *place, *gift, *by_giver);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
             hold: HoldId, buyer: BuyerId, contact: Arc<Envelope>, is_verified: bool,
@@ -494,7 +494,7 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);
     169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
         { order: OrderId, places: Vec<u16> }
-        seasons: sale.check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);
+        seasons: sale.commitments().check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
         { order: OrderId, provider: ShortString, note: PaymentNote }
         seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);

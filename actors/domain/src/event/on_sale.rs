@@ -15,6 +15,7 @@ use onsale_core::rejection::{Phase, Rejection};
 
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
+use crate::sale::parts::{Calendar, Catalogue, Pricing};
 
 /// The kinds of operation that the guard distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,12 +44,12 @@ impl Sale {
         tickets: impl IntoIterator<Item = TicketClass<'a>>,
         now_ms: u64,
     ) -> Result<(), Rejection> {
-        let phase = self.phase_until(self.scheduled_close_ms(), now_ms);
+        let phase = self.phase_until(self.calendar().scheduled_close_ms(), now_ms);
         if phase != Phase::Open {
-            self.check_while_not_open(action, phase)?;
+            self.calendar().check_while_not_open(action, phase)?;
         }
         if matches!(action, SaleAction::Purchase | SaleAction::Resale)
-            && self.counter_only_ms().is_some_and(|from_ms| from_ms <= now_ms)
+            && self.calendar().counter_only_ms().is_some_and(|from_ms| from_ms <= now_ms)
         {
             return Err(Rejection::NotOnSale { phase: Phase::Closed });
         }
@@ -56,61 +57,7 @@ impl Sale {
         if action != SaleAction::Checkout && self.entry_misses_event(now_ms) {
             return Err(Rejection::NoEntry);
         }
-        tickets.into_iter().try_for_each(|ticket| self.check_ticket_deadlines(action, ticket, now_ms))
-    }
-
-    fn check_while_not_open(&self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
-        let is_cancelled = self.is_event_cancelled();
-        match action {
-            SaleAction::House if phase == Phase::Announced => Ok(()),
-            SaleAction::Purchase | SaleAction::Counter | SaleAction::House => Err(Rejection::NotOnSale { phase }),
-            // Commands logged before this guard existed allowed the remaining actions in any phase, and must replay
-            // alike.
-            _ if !self.has(Feature::SalesGuard) => Ok(()),
-            SaleAction::Checkout | SaleAction::Resale if is_cancelled => Err(Rejection::EventCancelled),
-            SaleAction::Checkout => Ok(()),
-            SaleAction::Quote if phase != Phase::Closed => Ok(()),
-            SaleAction::Quote | SaleAction::Resale => Err(Rejection::NotOnSale { phase }),
-        }
-    }
-
-    fn check_ticket_deadlines(
-        &self,
-        action: SaleAction,
-        ticket: TicketClass<'_>,
-        now_ms: u64,
-    ) -> Result<(), Rejection> {
-        if !self.has(Feature::SalesGuard) {
-            return Ok(());
-        }
-        if let Some(section) = ticket.section.filter(|it| self.seating.is_withdrawn(*it))
-            && (action != SaleAction::Checkout || self.section_status(section) != SectionStatus::Closed)
-        {
-            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
-        }
-        // A time slot's sales deadline spares existing holds. A `from_ms` of 0 says that sales will not resume.
-        if let Some(section) = ticket.section
-            && let Some(slot) = self.slot(section)
-            && slot.sold_until_ms <= now_ms
-            && action != SaleAction::Checkout
-        {
-            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
-        }
-        // The organiser may keep the sales window open past the event's end, but resale ends with the event.
-        let assumed_end = || self.event_ends_ms().filter(|_| action == SaleAction::Resale);
-        match self.entry_ends_ms(ticket).or_else(assumed_end) {
-            Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
-            _ if !self.has_entry(ticket, now_ms) => Err(Rejection::NoEntry),
-            _ => Ok(()),
-        }
-    }
-
-    /// Returns whether an entry rule has ended or is missing. Otherwise, holds need not look at single tickets.
-    #[inline]
-    pub(crate) fn may_lack_entry(&self, now_ms: u64) -> bool {
-        let timetable = &self.after_sale.timetable;
-        let has_ended = |end_ms| end_ms <= now_ms;
-        (timetable.has_gaps || timetable.first_end_ms.is_some_and(has_ended)) && self.has(Feature::SalesGuard)
+        tickets.into_iter().try_for_each(|ticket| self.catalogue().check_ticket_deadlines(action, ticket, now_ms))
     }
 
     /// Runs the guard for the tickets on the sorted `places`, taking their types from `price`.
@@ -135,12 +82,76 @@ impl Sale {
         self.check_on_sale(action, self.ticket_classes(sections, price), now_ms)
     }
 
-    /// Pairs the sections of tickets with the types in their price.
     pub(crate) fn ticket_classes(
         &self,
         sections: impl Iterator<Item = Option<u16>>,
         price: Option<&Price>,
     ) -> impl Iterator<Item = TicketClass<'_>> {
+        self.pricing().ticket_classes(sections, price)
+    }
+}
+
+impl Calendar<'_> {
+    fn check_while_not_open(self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
+        let is_cancelled = self.header.is_event_cancelled();
+        match action {
+            SaleAction::House if phase == Phase::Announced => Ok(()),
+            SaleAction::Purchase | SaleAction::Counter | SaleAction::House => Err(Rejection::NotOnSale { phase }),
+            // Commands logged before this guard existed allowed the remaining actions in any phase, and must replay
+            // alike.
+            _ if !Feature::SalesGuard.is_active_at(self.level) => Ok(()),
+            SaleAction::Checkout | SaleAction::Resale if is_cancelled => Err(Rejection::EventCancelled),
+            SaleAction::Checkout => Ok(()),
+            SaleAction::Quote if phase != Phase::Closed => Ok(()),
+            SaleAction::Quote | SaleAction::Resale => Err(Rejection::NotOnSale { phase }),
+        }
+    }
+
+    /// Returns whether an entry rule has ended or is missing. Otherwise, holds need not look at single tickets.
+    #[inline]
+    pub(crate) fn may_lack_entry(self, now_ms: u64) -> bool {
+        let timetable = self.timetable;
+        let has_ended = |end_ms| end_ms <= now_ms;
+        (timetable.has_gaps || timetable.first_end_ms.is_some_and(has_ended))
+            && Feature::SalesGuard.is_active_at(self.level)
+    }
+}
+
+impl Catalogue<'_> {
+    fn check_ticket_deadlines(self, action: SaleAction, ticket: TicketClass<'_>, now_ms: u64) -> Result<(), Rejection> {
+        if !Feature::SalesGuard.is_active_at(self.calendar.level) {
+            return Ok(());
+        }
+        if let Some(section) = ticket.section.filter(|it| self.seating.is_withdrawn(*it))
+            && (action != SaleAction::Checkout || self.plan.status(section) != SectionStatus::Closed)
+        {
+            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
+        }
+        // A time slot's sales deadline spares existing holds. A `from_ms` of 0 says that sales will not resume.
+        if let Some(section) = ticket.section
+            && let Some(slot) = self.calendar.timetable.slot(section)
+            && slot.sold_until_ms <= now_ms
+            && action != SaleAction::Checkout
+        {
+            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
+        }
+        // The organiser may keep the sales window open past the event's end, but resale ends with the event.
+        let assumed_end = || self.calendar.event_ends_ms().filter(|_| action == SaleAction::Resale);
+        match self.calendar.entry_ends_ms(ticket).or_else(assumed_end) {
+            Some(until_ms) if until_ms <= now_ms => Err(Rejection::EntryEnded { until_ms }),
+            _ if !self.has_entry(ticket, now_ms) => Err(Rejection::NoEntry),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl<'a> Pricing<'a> {
+    /// Pairs the sections of tickets with the types in their price.
+    pub(crate) fn ticket_classes(
+        self,
+        sections: impl Iterator<Item = Option<u16>>,
+        price: Option<&Price>,
+    ) -> impl Iterator<Item = TicketClass<'a>> {
         let kind = move |at: usize| self.orders.list_of(price?)?.types.get(usize::from(price?.tickets.get(at)?.kind));
         sections
             .enumerate()

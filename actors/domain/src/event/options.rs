@@ -6,6 +6,7 @@ use onsale_core::stored;
 use crate::event::questions::{self, Question};
 use crate::event::schedule::DAY_MS;
 use crate::sale::Sale;
+use crate::sale::after_sale::AfterSaleHeader;
 
 /// The default is the behaviour of an event without a policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,6 +72,12 @@ impl Sale {
     }
 
     pub fn is_high_demand(&self) -> bool {
-        self.after_sale_header().room_options.is_high_demand
+        self.after_sale.header.is_high_demand()
+    }
+}
+
+impl AfterSaleHeader {
+    pub(crate) fn is_high_demand(&self) -> bool {
+        self.room_options.is_high_demand
     }
 }

@@ -10,6 +10,7 @@ use onsale_core::seating::SoldSeats;
 use onsale_core::ticket::Ticket;
 
 use crate::sale::Sale;
+use crate::sale::parts::{Calendar, OrderBook, Pricing, Seats};
 
 /// The lines and seats of a hold request for an exact set of places.
 pub(crate) struct ExactSeats {
@@ -37,26 +38,58 @@ impl Sale {
         self.seating.check_free(&[seat]).is_ok()
     }
 
-    /// Returns the numbers of a moved order's tickets in seat order, including those returned since.
     pub fn moved_ticket_numbers(&self, order: OrderId) -> Option<&[u16]> {
-        Some(&self.extensions.moved.orders.get(&order)?.numbers)
+        self.order_book().moved_ticket_numbers(order)
+    }
+
+    pub(crate) fn is_paid(&self, order: OrderId) -> bool {
+        self.order_book().is_paid(order)
+    }
+
+    pub fn departs_ms(&self, section: u16) -> Option<u64> {
+        self.calendar().departs_ms(section)
+    }
+
+    pub(crate) fn places_of(&self, seats: &SeatRuns) -> impl Iterator<Item = SeatRef> {
+        self.seats().places_of(seats)
+    }
+
+    pub fn ticket_class(&self, ticket: &Ticket) -> TicketClass<'_> {
+        self.pricing().ticket_class(ticket)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns the numbers of a moved order's tickets in seat order, including those returned since.
+    pub(crate) fn moved_ticket_numbers(self, order: OrderId) -> Option<&'a [u16]> {
+        Some(&self.moved.orders.get(&order)?.numbers)
     }
 
     /// Returns a ticket's place before any move. The order's price list, policy and invoice refer to that place.
-    pub(crate) fn bought_place(&self, ticket: &Ticket) -> SeatRef {
-        let moved = self.extensions.moved.orders.get(&ticket.order);
+    pub(crate) fn bought_place(self, ticket: &Ticket) -> SeatRef {
+        let moved = self.moved.orders.get(&ticket.order);
         moved.and_then(|it| it.bought(ticket.number.place)).unwrap_or(ticket.place)
     }
 
     /// Returns the section of `bought_place` for each ticket that a moved order has, or had when it was cancelled.
-    pub(crate) fn bought_sections(&self, order: OrderId) -> Option<Vec<u16>> {
-        let moved = self.extensions.moved.orders.get(&order)?;
+    pub(crate) fn bought_sections(self, order: OrderId) -> Option<Vec<u16>> {
+        let moved = self.moved.orders.get(&order)?;
         let gone = self.after_sale_record(order).map_or(&[][..], |record| &record.gone);
         let left = moved.numbers.iter().filter(|it| gone.binary_search(it).is_err());
         left.map(|it| Some(moved.bought(*it)?.section)).collect()
     }
 
-    pub(crate) fn exact_seats(&self, places: &SeatRuns) -> ExactSeats {
+    pub(crate) fn sold_seats(self, order: OrderId) -> Option<&'a SoldSeats> {
+        self.seating.sold(self.orders.get(order)?.sold)
+    }
+
+    pub(crate) fn is_paid(self, order: OrderId) -> bool {
+        self.orders.get(order).is_some_and(|record| record.state == OrderState::Paid)
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn exact_seats(self, places: &SeatRuns) -> ExactSeats {
         let lines = places.as_slice().iter().map(|run| {
             if self.seating.is_seated(run.section) {
                 HoldLine::Seats { count: run.count }
@@ -68,24 +101,8 @@ impl Sale {
         ExactSeats { lines: lines.collect(), seats: seats.collect() }
     }
 
-    pub(crate) fn sold_seats(&self, order: OrderId) -> Option<&SoldSeats> {
-        self.seating.sold(self.orders.get(order)?.sold)
-    }
-
-    pub(crate) fn is_paid(&self, order: OrderId) -> bool {
-        self.orders.get(order).is_some_and(|record| record.state == OrderState::Paid)
-    }
-
-    /// Returns when the leg of a section departs, if its line has a timetable.
-    pub fn departs_ms(&self, section: u16) -> Option<u64> {
-        let line = self.inventory().line.as_ref()?;
-        let leg = line.coaches.iter().find_map(|legs| legs.iter().position(|it| *it == section))?;
-        let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
-        Some(self.event_starts_ms()?.saturating_add(after_ms))
-    }
-
     /// Returns the places of runs one by one. Standing places have seat 0.
-    pub(crate) fn places_of(&self, seats: &SeatRuns) -> impl Iterator<Item = SeatRef> {
+    pub(crate) fn places_of(self, seats: &SeatRuns) -> impl Iterator<Item = SeatRef> {
         seats.as_slice().iter().flat_map(|run| {
             let is_seated = self.seating.is_seated(run.section);
             (0..u32::from(run.count)).map(move |at| SeatRef {
@@ -94,9 +111,21 @@ impl Sale {
             })
         })
     }
+}
 
+impl Calendar<'_> {
+    /// Returns when the leg of a section departs, if its line has a timetable.
+    pub(crate) fn departs_ms(self, section: u16) -> Option<u64> {
+        let line = self.policy.inventory().line.as_ref()?;
+        let leg = line.coaches.iter().find_map(|legs| legs.iter().position(|it| *it == section))?;
+        let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
+        Some(self.event_starts_ms()?.saturating_add(after_ms))
+    }
+}
+
+impl<'a> Pricing<'a> {
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
-    pub fn ticket_class(&self, ticket: &Ticket) -> TicketClass<'_> {
+    pub(crate) fn ticket_class(self, ticket: &Ticket) -> TicketClass<'a> {
         let list = self.orders.price_of(ticket.order).and_then(|price| self.orders.list_of(price));
         let kind = list.and_then(|list| list.types.get(usize::from(ticket.kind?)));
         TicketClass { kind: kind.map_or("", |kind| &kind.id), section: Some(ticket.place.section) }

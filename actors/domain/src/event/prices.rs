@@ -16,6 +16,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::venue::SectionPlan;
 
 use crate::event::on_sale::SaleAction;
+use crate::sale::parts::{Catalogue, OrderBook, Pricing};
 use crate::sale::{HoldLookup, Sale};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,21 +40,16 @@ pub struct QuoteQuery<'a> {
 }
 
 impl Sale {
-    /// Returns the current price list and its version, which starts at 1, or `None` if the sale has no prices.
     pub fn price_list(&self) -> Option<(u32, Arc<PriceList>)> {
-        let version = self.orders.prices()?.version();
-        Some((version, self.price_list_of(version)?))
+        self.pricing().price_list()
     }
 
-    /// Returns a version of the price list, unless it has been discarded.
     pub fn price_list_of(&self, version: u32) -> Option<Arc<PriceList>> {
-        let list = self.orders.prices()?.list(version)?;
-        (!list.is_tombstone()).then(|| Arc::clone(list))
+        self.pricing().price_list_of(version)
     }
 
-    /// Returns a hold's price, which is locked against later changes to the list.
     pub fn price_of_hold(&self, id: HoldId) -> Option<PriceWithList> {
-        self.priced(self.orders.hold_price(id)?)
+        self.pricing().price_of_hold(id)
     }
 
     /// Returns the price to report to the partner that placed a hold, even if the hold has since become an order.
@@ -69,32 +65,12 @@ impl Sale {
         }
     }
 
-    /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
     pub fn price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
-        let mut priced = self.listed_price_of_order(id)?;
-        if let Some(record) = self.after_sale_record(id).filter(|_| self.has(Feature::NetOrderPrices)) {
-            let channel = self.sold_seats(id)?.channel;
-            let paid = record.paid(!self.is_paid(id));
-            priced.price = priced.price_list.list.net_price(&priced.price, paid, channel);
-        }
-        Some(priced)
+        self.order_book().price_of_order(id)
     }
 
-    /// Returns the price of an order's tickets according to the list and its rules, regardless of what was paid.
     pub(crate) fn listed_price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
-        self.priced(self.orders.price_of(id)?)
-    }
-
-    /// Returns the add-on sections with their categories.
-    #[inline]
-    pub(crate) fn add_ons(&self) -> Vec<PriceLocation> {
-        let spot = |section: u16| match self.venue.sections.get(usize::from(section))? {
-            SectionPlan::General { category, .. } => {
-                Some(PriceLocation { category: *category, section: Some(section) })
-            }
-            SectionPlan::Seated { .. } => None,
-        };
-        self.inventory().additions.iter().filter_map(|addition| spot(addition.section)).collect()
+        self.pricing().listed_price_of_order(id)
     }
 
     /// Assigns a section to each ticket without one, if the price is the same in all sections of its category.
@@ -163,17 +139,13 @@ impl Sale {
 
     /// Prices a basket as if `list` were current, using the sale's add-ons, promo codes and discount usage.
     pub fn preview(&self, list: &List, basket: &Basket<'_>, on_step: impl FnMut(Step)) -> Result<Price, PricingError> {
-        let add_ons = &self.add_ons();
+        let add_ons = &self.catalogue().add_ons();
         let spots = &self.assign_sections(list, basket.spots, add_ons, basket.now_ms);
         let basket = Basket { spots, add_ons, ..*basket };
         match self.orders.prices() {
             Some(prices) => prices.preview(list, &basket, on_step),
             None => list.price(&basket, &mut Scratch::default(), on_step),
         }
-    }
-
-    fn priced(&self, price: &Arc<Price>) -> Option<PriceWithList> {
-        Some(PriceWithList { price: Arc::clone(price), price_list: self.price_list_of(price.version)? })
     }
 
     /// Prices tickets, reporting each pricing step to `on_step`. A quote is not binding: only a hold locks the price.
@@ -199,11 +171,11 @@ impl Sale {
         if !spots.iter().all(exists) {
             return Err(Rejection::NoSuchSeats);
         }
-        let add_ons = self.add_ons();
+        let add_ons = self.catalogue().add_ons();
         let current = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
         let (requested, now_ms) = (spots, self.now_ms.max(now_ms));
         let spots = &self.assign_sections(&current.list, spots, &add_ons, now_ms);
-        let fares = self.fares(spots, self.trip(options)?);
+        let fares = self.catalogue().fares(spots, self.trip(options)?);
         let request = PriceQuery {
             now_ms,
             date_ms: self.date_of(now_ms),
@@ -227,6 +199,61 @@ impl Sale {
             checked => checked?,
         }
         let price = Arc::new(price);
-        self.priced(&price).ok_or(Rejection::NoPrices)
+        self.pricing().priced(&price).ok_or(Rejection::NoPrices)
+    }
+}
+
+impl Pricing<'_> {
+    /// Returns the current price list and its version, which starts at 1, or `None` if the sale has no prices.
+    pub(crate) fn price_list(self) -> Option<(u32, Arc<PriceList>)> {
+        let version = self.orders.prices()?.version();
+        Some((version, self.price_list_of(version)?))
+    }
+
+    /// Returns a version of the price list, unless it has been discarded.
+    pub(crate) fn price_list_of(self, version: u32) -> Option<Arc<PriceList>> {
+        let list = self.orders.prices()?.list(version)?;
+        (!list.is_tombstone()).then(|| Arc::clone(list))
+    }
+
+    /// Returns a hold's price, which is locked against later changes to the list.
+    pub(crate) fn price_of_hold(self, id: HoldId) -> Option<PriceWithList> {
+        self.priced(self.orders.hold_price(id)?)
+    }
+
+    /// Returns the price of an order's tickets according to the list and its rules, regardless of what was paid.
+    pub(crate) fn listed_price_of_order(self, id: OrderId) -> Option<PriceWithList> {
+        self.priced(self.orders.price_of(id)?)
+    }
+
+    fn priced(self, price: &Arc<Price>) -> Option<PriceWithList> {
+        Some(PriceWithList { price: Arc::clone(price), price_list: self.price_list_of(price.version)? })
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the price of an order's tickets. From log level 3 on it is at most the money that pays for them.
+    pub(crate) fn price_of_order(self, id: OrderId) -> Option<PriceWithList> {
+        let mut priced = self.pricing().listed_price_of_order(id)?;
+        if let Some(record) = self.after_sale_record(id).filter(|_| Feature::NetOrderPrices.is_active_at(self.level)) {
+            let channel = self.sold_seats(id)?.channel;
+            let paid = record.paid(!self.is_paid(id));
+            priced.price = priced.price_list.list.net_price(&priced.price, paid, channel);
+        }
+        Some(priced)
+    }
+}
+
+impl Catalogue<'_> {
+    /// Returns the add-on sections with their categories.
+    #[inline]
+    pub(crate) fn add_ons(self) -> Vec<PriceLocation> {
+        let spot = |section: u16| match self.venue.sections.get(usize::from(section))? {
+            SectionPlan::General { category, .. } => {
+                Some(PriceLocation { category: *category, section: Some(section) })
+            }
+            SectionPlan::Seated { .. } => None,
+        };
+        self.calendar.policy.inventory().additions.iter().filter_map(|addition| spot(addition.section)).collect()
     }
 }

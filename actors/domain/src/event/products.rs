@@ -8,31 +8,19 @@ use onsale_core::product::{Product, ProductKind};
 use onsale_core::venue::SectionPlan;
 
 use crate::sale::Sale;
+use crate::sale::parts::{Calendar, Catalogue};
 
 impl Sale {
-    pub(crate) fn category(&self, place: SeatRef) -> u16 {
-        match self.venue.sections.get(usize::from(place.section)) {
-            Some(SectionPlan::General { category, .. }) => *category,
-            _ => self.seating.category(place).unwrap_or(u16::MAX),
-        }
-    }
-
-    /// Returns the category of a held or sold place that was priced at `at_ms`.
-    pub fn category_at(&self, place: SeatRef, at_ms: u64) -> u16 {
-        self.extensions.plan.former_category(place, at_ms).unwrap_or_else(|| self.category(place))
-    }
-
-    /// Describes a section, with the entry periods of all ticket types.
     pub fn product(&self, section: u16) -> Product<'_> {
-        self.describe_product(section, None)
+        self.catalogue().product(section)
     }
 
     pub fn product_of_type(&self, section: u16, ticket_type: &str) -> Product<'_> {
-        self.describe_product(section, Some(ticket_type))
+        self.catalogue().describe_product(section, Some(ticket_type))
     }
 
     pub fn product_kind(&self, section: u16) -> ProductKind {
-        let (kind, _related) = self.product_role(section);
+        let (kind, _related) = self.catalogue().product_role(section);
         kind
     }
 
@@ -53,34 +41,42 @@ impl Sale {
     pub fn available_places(&self, section: u16) -> u32 {
         self.seating.available_places(section)
     }
+}
 
-    fn describe_product(&self, section: u16, ticket_type: Option<&str>) -> Product<'_> {
+impl<'a> Catalogue<'a> {
+    pub(crate) fn category(self, place: SeatRef) -> u16 {
+        match self.venue.sections.get(usize::from(place.section)) {
+            Some(SectionPlan::General { category, .. }) => *category,
+            _ => self.seating.category(place).unwrap_or(u16::MAX),
+        }
+    }
+
+    /// Returns the category of a held or sold place that was priced at `at_ms`.
+    pub(crate) fn category_at(self, place: SeatRef, at_ms: u64) -> u16 {
+        self.plan.former_category(place, at_ms).unwrap_or_else(|| self.category(place))
+    }
+
+    /// Describes a section, with the entry periods of all ticket types.
+    pub(crate) fn product(self, section: u16) -> Product<'a> {
+        self.describe_product(section, None)
+    }
+
+    fn describe_product(self, section: u16, ticket_type: Option<&str>) -> Product<'a> {
         let (kind, related) = self.product_role(section);
-        let rules = self.entry_rules(section).filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)));
+        let rules = self.calendar.entry_rules(section).filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)));
         let periods: BTreeSet<_> = rules.map(|rule| (rule.from_ms, rule.until_ms)).collect();
-        let slot = self.slot(section).copied();
-        let starts_ms = slot
-            .map(|slot| slot.starts_ms)
-            .or_else(|| self.departs_ms(section))
-            .or_else(|| periods.first().and_then(|&(from_ms, until_ms)| self.separate_start_ms(from_ms, until_ms)));
+        let slot = self.calendar.timetable.slot(section).copied();
+        let starts_ms = slot.map(|slot| slot.starts_ms).or_else(|| self.calendar.departs_ms(section)).or_else(|| {
+            periods.first().and_then(|&(from_ms, until_ms)| self.calendar.separate_start_ms(from_ms, until_ms))
+        });
         Product { kind, related, slot, periods, starts_ms }
     }
 
-    /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
-    fn separate_start_ms(&self, from_ms: u64, until_ms: u64) -> Option<u64> {
-        let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
-        // A period that ends by the event's start is a warm-up day, unless no ticket at all is admitted later.
-        let gates_close_ms = self.after_sale.timetable.gates_close_ms();
-        let is_warm_up =
-            from_ms > 0 && (1..=event_ms).contains(&until_ms) && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
-        (from_ms > event_ms || is_warm_up).then_some(from_ms)
-    }
-
     /// Returns a section's kind of product, and its related sections.
-    fn product_role(&self, section: u16) -> (ProductKind, &[u16]) {
+    fn product_role(self, section: u16) -> (ProductKind, &'a [u16]) {
         self.seating.product_role(section).unwrap_or_else(|| {
-            let plan = self.venue().sections.get(usize::from(section));
-            let kind = if self.slot(section).is_some() {
+            let plan = self.venue.sections.get(usize::from(section));
+            let kind = if self.calendar.timetable.slot(section).is_some() {
                 ProductKind::TimedEntry
             } else if matches!(plan, Some(SectionPlan::Seated { .. })) {
                 ProductKind::Seats
@@ -89,5 +85,17 @@ impl Sale {
             };
             (kind, &[])
         })
+    }
+}
+
+impl Calendar<'_> {
+    /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
+    fn separate_start_ms(self, from_ms: u64, until_ms: u64) -> Option<u64> {
+        let event_ms = self.event_starts_ms().unwrap_or(self.policy.starts_at_ms);
+        // A period that ends by the event's start is a warm-up day, unless no ticket at all is admitted later.
+        let gates_close_ms = self.timetable.gates_close_ms();
+        let is_warm_up =
+            from_ms > 0 && (1..=event_ms).contains(&until_ms) && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
+        (from_ms > event_ms || is_warm_up).then_some(from_ms)
     }
 }

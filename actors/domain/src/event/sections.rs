@@ -7,6 +7,7 @@ use onsale_core::ids::{OrderId, SeatRef};
 use onsale_core::outcome::SeatRun;
 use onsale_core::stored;
 
+use crate::event::policy::Policy;
 use crate::sale::Sale;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,7 +87,9 @@ impl Sale {
     pub fn retired_seats(&self) -> &[SeatRun] {
         &self.extensions.plan.retired
     }
+}
 
+impl Policy {
     pub(crate) fn sells_add_ons_in(&self, section: u16) -> bool {
         self.inventory().additions.iter().any(|addition| addition.section == section)
     }

@@ -28,8 +28,9 @@ pub struct Sellers {
 stored!(Sellers: is_restricted exceptions history map_version lost_hold_key);
 
 impl Sellers {
-    fn admits(&self, partner: PartnerId) -> bool {
-        self.exceptions.contains(&partner) == self.is_restricted
+    fn check(&self, partner: PartnerId) -> Result<(), Rejection> {
+        let is_admitted = self.exceptions.contains(&partner) == self.is_restricted;
+        if is_admitted { Ok(()) } else { Err(Rejection::PartnerNotAdmitted) }
     }
 
     /// Returns whether this differs from the event's `current` copy, and is not older.
@@ -39,16 +40,6 @@ impl Sellers {
         };
         (self.history != current.history || self.map_version >= current.map_version)
             && (self.is_restricted != current.is_restricted || self.exceptions != current.exceptions)
-    }
-}
-
-impl Sale {
-    #[inline]
-    pub(crate) fn check_seller(&self, partner: PartnerId) -> Result<(), Rejection> {
-        match &self.extensions.sellers {
-            Some(sellers) if !sellers.admits(partner) => Err(Rejection::PartnerNotAdmitted),
-            _ => Ok(()),
-        }
     }
 
     /// Checks the commands that take places or sign up a buyer without `place_hold`, which checks for itself.
@@ -63,6 +54,13 @@ impl Sale {
             }
             _ => false,
         };
-        if is_new { self.check_seller(request.partner) } else { Ok(()) }
+        if is_new { self.check(request.partner) } else { Ok(()) }
+    }
+}
+
+impl Sale {
+    #[inline]
+    pub(crate) fn check_seller(&self, partner: PartnerId) -> Result<(), Rejection> {
+        self.extensions.sellers.as_ref().map_or(Ok(()), |it| it.check(partner))
     }
 }

@@ -6,7 +6,9 @@ use onsale_core::inventory::{SLOTS_MAX, Slot};
 use onsale_core::venue::SectionPlan;
 
 use crate::event::policy::Policy;
+use crate::event::schedule::Timetable;
 use crate::sale::Sale;
+use crate::sale::parts::Calendar;
 
 impl Sale {
     pub fn slot(&self, section: u16) -> Option<&Slot> {
@@ -18,10 +20,8 @@ impl Sale {
         &self.after_sale.timetable.by_start
     }
 
-    /// Returns the slots that start at or after `from_ms` and before `until_ms`, by start.
     pub(crate) fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
-        let position = |at_ms| self.slots().partition_point(|slot| slot.starts_ms < at_ms);
-        self.slots().get(position(from_ms)..position(until_ms)).unwrap_or_default()
+        self.after_sale.timetable.slots_between(from_ms, until_ms)
     }
 
     /// Returns the slots whose sale has not ended, by start.
@@ -38,29 +38,51 @@ impl Sale {
         })
     }
 
-    /// Returns the entry rules of a section, for all ticket types.
     pub fn entry_rules(&self, section: u16) -> impl Iterator<Item = &EntryRule> {
-        self.after_sale.timetable.rules_in(self.policy(), section)
+        self.calendar().entry_rules(section)
     }
 
-    /// Returns the section from whose start a ticket's deadlines count back. For an add-on without a slot, that is the
-    /// earliest slot among the sections that it was bought with.
     pub(crate) fn deadline_section(&self, section: u16, bought_with: impl Iterator<Item = u16>) -> u16 {
-        if !self.follows_slot(section) {
-            return section;
-        }
-        let first = bought_with.filter_map(|it| self.slot(it)).min_by_key(|it| it.starts_ms);
-        first.map_or(section, |slot| slot.section)
+        self.calendar().deadline_section(section, bought_with)
     }
 
     pub(crate) fn follows_slot(&self, section: u16) -> bool {
-        !self.slots().is_empty()
-            && self.has(Feature::AddOnsFollowSlots)
-            && self.slot(section).is_none()
-            && self.sells_add_ons_in(section)
+        self.calendar().follows_slot(section)
     }
 
     pub(crate) fn allows_slots_of(&self, policy: &Policy) -> bool {
         policy.inventory.slots.len() <= SLOTS_MAX || self.has(Feature::LongCalendars)
+    }
+}
+
+impl Timetable {
+    /// Returns the slots that start at or after `from_ms` and before `until_ms`, by start.
+    pub(crate) fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
+        let position = |at_ms| self.by_start.partition_point(|slot| slot.starts_ms < at_ms);
+        self.by_start.get(position(from_ms)..position(until_ms)).unwrap_or_default()
+    }
+}
+
+impl<'a> Calendar<'a> {
+    /// Returns the entry rules of a section, for all ticket types.
+    pub(crate) fn entry_rules(self, section: u16) -> impl Iterator<Item = &'a EntryRule> {
+        self.timetable.rules_in(self.policy, section)
+    }
+
+    /// Returns the section from whose start a ticket's deadlines count back. For an add-on without a slot, that is the
+    /// earliest slot among the sections that it was bought with.
+    pub(crate) fn deadline_section(self, section: u16, bought_with: impl Iterator<Item = u16>) -> u16 {
+        if !self.follows_slot(section) {
+            return section;
+        }
+        let first = bought_with.filter_map(|it| self.timetable.slot(it)).min_by_key(|it| it.starts_ms);
+        first.map_or(section, |slot| slot.section)
+    }
+
+    pub(crate) fn follows_slot(self, section: u16) -> bool {
+        !self.timetable.by_start.is_empty()
+            && Feature::AddOnsFollowSlots.is_active_at(self.level)
+            && self.timetable.slot(section).is_none()
+            && self.policy.sells_add_ons_in(section)
     }
 }

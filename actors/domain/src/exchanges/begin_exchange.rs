@@ -30,7 +30,7 @@ impl Sale {
         if trade_in.new_event == exchange.old_event {
             return Err(Rejection::UnknownHold);
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         if exchange.by_buyer {
             self.orders.check_paid(order, exchange.seller)?;
             if trade_in.is_overridden {

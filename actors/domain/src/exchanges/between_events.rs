@@ -34,8 +34,8 @@ use crate::command::work::{Context, Part};
 use crate::exchanges::{Rebooking, TradeIn};
 use crate::orders::purchase::SourceKind;
 use crate::orders::vault::Envelope;
-use crate::protocol::orphans::Link;
 use crate::protocol::{Finding, Plan, Refusal, Status, Transaction};
+use crate::protocol::{Protocol, orphans::Link};
 use crate::sale::Sale;
 
 const SUBJECT: &str = "exchange";
@@ -187,7 +187,7 @@ impl Part for ExchangeWork {
             // Going live has deleted the test orders, and they must not come back.
             true
         } else if cx.is_coordinator() {
-            sale.has_traded_in(trade_in)
+            sale.order_book().has_traded_in(trade_in)
         } else {
             sale.orders.get(trade_in.new_order).is_some_and(|it| it.hold == *hold)
         }
@@ -254,9 +254,9 @@ impl Plan {
     }
 }
 
-impl Sale {
+impl Protocol {
     pub(crate) fn incoming_exchanges(&self) -> impl Iterator<Item = &ExchangeWork> {
-        let open = self.protocol().open.values();
+        let open = self.open.values();
         open.filter(|it| it.status == Status::Prepared && !it.is_coordinator()).filter_map(Transaction::exchange)
     }
 }

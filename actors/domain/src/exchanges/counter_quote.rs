@@ -9,6 +9,7 @@ use crate::money::postings::withdraw_funds;
 use crate::returns::removal::{Removal, Repricing};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
+use crate::sale::parts::OrderBook;
 
 /// The amounts of a refund or exchange, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -44,8 +45,9 @@ impl Sale {
         let funds = self.funds(old.order.id);
         // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
         // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
-        let is_season_share =
-            |fund: &Fund| matches!(fund.source, FundSource::Share { .. }) && self.borrowed(fund.source).is_none();
+        let is_season_share = |fund: &Fund| {
+            matches!(fund.source, FundSource::Share { .. }) && self.extensions.purchases.borrowed(fund.source).is_none()
+        };
         let credit = if funds.iter().any(is_season_share) { 0 } else { old.price_refund().min(payable) };
         let mut repaid = self.refunded_funds(old, credit);
         // The clerk pays out only what the seller collected itself. Providers and vouchers refund the rest.
@@ -59,16 +61,9 @@ impl Sale {
         }
     }
 
-    /// Returns the funds that `apply_removal` would pass on as `credit`.
-    pub(crate) fn credited_funds(&self, old: &Removal, credit: i64) -> Vec<Fund> {
-        let mut funds = self.funds(old.order.id);
-        withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
-        withdraw_funds(&mut funds, credit)
-    }
-
     /// Plans the removal of the old tickets in an exchange whose deadline and fee are waived.
     pub(crate) fn check_overridden(&self, order: OrderId, ticket_indexes: &[u16]) -> Result<Removal, Rejection> {
-        self.check_unpinned_order(order)?;
+        self.commitments().check_unpinned_order(order)?;
         let removal = self.check_removal(order, ticket_indexes, Repricing::Keep)?;
         self.check_unused(order, &removal.tickets)?;
         Ok(Removal { is_overridden: true, ..removal.with_reason(ReversalReason::Requested) })
@@ -82,5 +77,14 @@ impl Sale {
         repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
         repaid.extend(money.premium.map(|premium| Fund { amount: old.premium, ..premium.fund }));
         repaid
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the funds that `apply_removal` would pass on as `credit`.
+    pub(crate) fn credited_funds(self, old: &Removal, credit: i64) -> Vec<Fund> {
+        let mut funds = self.funds(old.order.id);
+        withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
+        withdraw_funds(&mut funds, credit)
     }
 }

@@ -50,8 +50,8 @@ impl Sale {
             return Vec::new();
         }
         let alone = [order];
-        let orders = self.party_of(order).map_or(&alone[..], |it| &it.orders);
-        self.spare_add_ons(orders, &[])
+        let orders = self.ticket_book().party_of(order).map_or(&alone[..], |it| &it.orders);
+        self.ticket_book().spare_add_ons(orders, &[])
     }
 
     fn check_takes_add_ons(&self, order: OrderId) -> Result<(), Rejection> {
@@ -69,9 +69,9 @@ impl Sale {
         place: impl FnOnce(&mut Sale) -> CommandResult,
     ) -> CommandResult {
         self.check_takes_add_ons(order)?;
-        self.check_new_hold_id(hold)?;
+        self.seats().check_new_hold_id(hold)?;
         let size = |it: &Party| it.orders.len().saturating_add(it.holds.len());
-        if self.party_of(order).map_or(0, size) >= PARTY_MAX {
+        if self.ticket_book().party_of(order).map_or(0, size) >= PARTY_MAX {
             return Err(Rejection::TooMuchToKeep { max: PARTY_MAX as u32 });
         }
         // If `place` fails, `settle_add_ons` removes the link before the command ends.

@@ -103,7 +103,7 @@ impl Sale {
         let slow = self.check_slow_payment(cmd.order, hold, provider, Some(&cmd.deal))?;
 
         self.checks_passed = true;
-        let money = Money { currency: self.currency(), amount: checked.due };
+        let money = Money { currency: self.pricing().currency(), amount: checked.due };
         self.release_gift_card(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
         self.orders.await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
@@ -145,7 +145,7 @@ impl Sale {
             if let Some(price) = &price {
                 self.share_discounts(old, order, price);
             }
-            self.record_retained(old);
+            self.edit_orders().record_retained(old);
         }
         // 2. Consume the voucher or the old tickets, and collect the details and funds (amounts by source) that move to
         // the new order's after-sale record.
@@ -171,7 +171,7 @@ impl Sale {
                 let id = old.order.id;
                 let record = self.after_sale_record(id);
                 inherited = record.map(|it| (it.contact, it.email_changes, it.referral.clone()));
-                chosen_at_ms = Some(self.chosen_at_ms(id));
+                chosen_at_ms = Some(self.order_book().chosen_at_ms(id));
                 holders.extend(old.tickets.iter().map(|ticket| {
                     let kind = self.ticket_class(ticket).kind.to_owned();
                     (kind, self.ticket_record(ticket.number).cloned())
@@ -179,9 +179,11 @@ impl Sale {
                 answers = self.answers_for_exchange(id, &old.places());
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.apply_removal(old, credit, changes);
-                self.record_exchange(id, order);
-                self.inherit_party(id, order);
-                (exchanged, moved_premium) = (Some((id, goodwill)), self.take_premium(id));
+                self.edit_orders().record_exchange(id, order);
+                if let Some(links) = &mut self.extensions.add_ons {
+                    links.inherit_party(id, order);
+                }
+                (exchanged, moved_premium) = (Some((id, goodwill)), self.edit_orders().take_premium(id));
                 let tally = &mut self.after_sale.header.tally;
                 tally.exchanged = tally.exchanged.saturating_add(tickets);
                 (Cause::Exchange, funds)
@@ -195,11 +197,11 @@ impl Sale {
                 self.draft(Account::ResaleProfit, profit.saturating_neg());
                 self.change_after_sale_record(seller, |record| record.profit = record.profit.saturating_add(profit));
                 for ticket in &old.tickets {
-                    self.end_resale_turns(ticket.number);
+                    self.extensions.resale_turns.end_resale_turns(ticket.number);
                     self.count_resale(partner, owner.buyer);
                 }
                 self.apply_removal(old, 0, changes);
-                self.record_resale(seller, profit);
+                self.edit_orders().record_resale(seller, profit);
                 let tally = &mut self.after_sale.header.tally;
                 tally.resold = tally.resold.saturating_add(1);
                 (Cause::Resale, Vec::new())
@@ -223,7 +225,7 @@ impl Sale {
         self.inherit_answers(order, &types, &answers);
         self.inherit_holders(order, holders);
         if let Some(lineage) = &mut lineage {
-            self.resolve_notice_places(order, lineage);
+            self.ticket_book().resolve_notice_places(order, lineage);
         }
         // 4. Record its funding. Each earlier payment lists the order, so that a chargeback can find it.
         let mut sources = funds.clone();
@@ -242,7 +244,7 @@ impl Sale {
         funds.retain(|fund| fund.amount > 0);
         let (contact, email_changes, referral) = inherited.unwrap_or_default();
         let is_imported = exchanged.is_some_and(|(old, _)| self.is_imported(old));
-        let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.collected_by_other_counters(old));
+        let taken_elsewhere = exchanged.map_or(0, |(old, _)| self.order_book().collected_by_other_counters(old));
         self.change_after_sale_record(order, |record| {
             (record.email_changes, record.taken_elsewhere) = (email_changes, taken_elsewhere);
             record.imported = is_imported.then(Box::default);
@@ -261,7 +263,7 @@ impl Sale {
         if let Some((seller, amount)) = premium {
             self.record_premium(order, seller, amount);
         }
-        let group = self.checkout_group(order);
+        let group = self.contacts().checkout_group(order);
         self.apply_checkout(order);
         // Inherit the old contact, unless the checkout supplied a new one or the old one has been erased.
         let contact = contact.filter(|_| self.contact(order).is_none());

@@ -17,6 +17,7 @@ use crate::orders::outbox::CodeChange;
 use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
+use crate::sale::parts::{MemberCards, TicketBook};
 
 impl Sale {
     pub(crate) fn offer_ticket(
@@ -35,7 +36,7 @@ impl Sale {
         self.reissue(&ticket, cause);
         match price {
             Some(_) => self.start_resale_turns(ticket.number),
-            None => self.end_resale_turns(ticket.number),
+            None => self.extensions.resale_turns.end_resale_turns(ticket.number),
         }
         success()
     }
@@ -53,11 +54,11 @@ impl Sale {
         let required =
             if price.is_none() && self.is_high_demand() { TransferPolicy::None } else { TransferPolicy::FaceValue };
         let (ticket, allowed) = self.check_transferable(partner, order, place, required)?;
-        let (priced, face) = self.face_value(&ticket)?;
+        let (priced, face) = self.ticket_book().face_value(&ticket)?;
         let max = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
         } else {
-            self.resale_cap(&ticket).unwrap_or(0).max(face.price)
+            self.ticket_book().resale_cap(&ticket).unwrap_or(0).max(face.price)
         };
         let record = self.ticket_record(ticket.number);
         match price {
@@ -94,9 +95,9 @@ impl Sale {
         if self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
-        self.check_resold_type(ticket, channel)?;
+        self.member_cards().check_resold_type(ticket, channel)?;
         self.check_separable(ticket)?;
-        let places = self.places_of_tickets(&[*ticket]);
+        let places = self.seats().places_of_tickets(&[*ticket]);
         match self.seating.check_sellable(&places, places.as_slice(), SaleContext { channel, now_ms }) {
             // The place is already sold, so an exhausted release batch does not matter.
             Err(Rejection::SoldOut { .. }) => Ok(()),
@@ -104,9 +105,22 @@ impl Sale {
         }
     }
 
+    /// Checks that a ticket is valid as an order by itself, and that the rest of its order is valid without it.
+    fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
+        if !self.seating.has_inventory() {
+            return Ok(());
+        }
+        self.seating.check_valid_combination(&self.seats().places_of_tickets(&[*ticket]))?;
+        self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
+            .and_then(|removal| self.ticket_book().check_party_after(&removal, None))
+    }
+}
+
+impl MemberCards<'_> {
     /// Keeps a ticket within the channels of its type. A resale names no membership, so members' types are not resold.
-    fn check_resold_type(&self, ticket: &Ticket, channel: Option<ChannelId>) -> Result<(), Rejection> {
-        let Some((priced, ticket_type)) = self.listed_price_of_order(ticket.order).zip(ticket.kind) else {
+    fn check_resold_type(self, ticket: &Ticket, channel: Option<ChannelId>) -> Result<(), Rejection> {
+        let Some((priced, ticket_type)) = self.book.pricing().listed_price_of_order(ticket.order).zip(ticket.kind)
+        else {
             return Ok(());
         };
         let kind = priced.price_list.list.types.get(usize::from(ticket_type));
@@ -119,46 +133,41 @@ impl Sale {
         }
         Ok(())
     }
+}
 
-    /// Checks that a ticket is valid as an order by itself, and that the rest of its order is valid without it.
-    fn check_separable(&self, ticket: &Ticket) -> Result<(), Rejection> {
-        if !self.seating.has_inventory() {
-            return Ok(());
-        }
-        self.seating.check_valid_combination(&self.places_of_tickets(&[*ticket]))?;
-        self.check_removal(ticket.order, &[ticket.number.place], Repricing::Keep)
-            .and_then(|removal| self.check_party_after(&removal, None))
-    }
-
+impl TicketBook<'_> {
     /// Returns what a ticket cost its buyer before goodwill refunds, up to its original price.
-    fn resale_cap(&self, ticket: &Ticket) -> Option<i64> {
-        let order = self.order(ticket.order).filter(|_| self.has(Feature::ResaleLimits))?;
-        let PriceWithList { price, price_list, .. } = self.listed_price_of_order(order.id)?;
+    fn resale_cap(self, ticket: &Ticket) -> Option<i64> {
+        let order = self.book.order(ticket.order).filter(|_| Feature::ResaleLimits.is_active_at(self.book.level))?;
+        let PriceWithList { price, price_list, .. } = self.book.pricing().listed_price_of_order(order.id)?;
         let tickets = self.tickets(order.id).ok()?;
         let index = tickets.iter().position(|other| other == ticket)?;
-        let paid =
-            sum([Fund::total(&self.funds(order.id)), self.goodwill(order.id), self.premium_within_price(order.id)]);
+        let paid = sum([
+            Fund::total(&self.book.funds(order.id)),
+            self.book.goodwill(order.id),
+            self.book.premium_within_price(order.id),
+        ]);
         let reduced = price_list.list.reduced_to(&price, paid, order.channel);
         let face = reduced.tickets.get(index)?.price;
         // A ticket that was bought below face value has a *markdown*. Money paid beyond its price raises the cap by up
         // to that amount.
-        let markdown = self.lineage(order.id).map_or(0, |lineage| lineage.markdown);
+        let markdown = self.book.lineage(order.id).map_or(0, |lineage| lineage.markdown);
         // Example: with a price of 70 and a markdown of 30, having paid 80 raises the cap by 10.
         let excess = paid.saturating_sub(price.total).min(markdown).max(0);
-        Some(self.round_down_to_step(order.id, face.saturating_add(excess)))
+        Some(self.book.pricing().round_down_to_step(order.id, face.saturating_add(excess)))
     }
 
     /// Returns what was paid for a ticket, without fees.
-    pub(crate) fn face_value(&self, ticket: &Ticket) -> Result<(PriceWithList, PricedTicket), Rejection> {
-        let priced = self.price_of_order(ticket.order).ok_or(Rejection::NoPrices)?;
+    pub(crate) fn face_value(self, ticket: &Ticket) -> Result<(PriceWithList, PricedTicket), Rejection> {
+        let priced = self.book.price_of_order(ticket.order).ok_or(Rejection::NoPrices)?;
         let tickets = self.tickets(ticket.order)?;
         let index = tickets.iter().position(|other| other == ticket);
         let mut paid = index.and_then(|it| priced.price.tickets.get(it)).copied().ok_or(Rejection::UnknownTicket)?;
         // Scale the price down if refunds have left the order with less money than it cost.
-        let funds = Fund::total(&self.funds(ticket.order));
+        let funds = Fund::total(&self.book.funds(ticket.order));
         paid.price = prorate(paid.price, funds, priced.price.total);
-        if self.has(Feature::ChargeableAmounts) {
-            paid.price = self.round_down_to_step(ticket.order, paid.price);
+        if Feature::ChargeableAmounts.is_active_at(self.book.level) {
+            paid.price = self.book.pricing().round_down_to_step(ticket.order, paid.price);
         }
         Ok((priced, paid))
     }

@@ -29,7 +29,7 @@ impl Sale {
     /// Refuses a hold that something else has pinned.
     pub(crate) fn guard_exchange_request(&self, exchange: &Exchange, partner: PartnerId) -> Result<(), Rejection> {
         let (order, hold) = (exchange.trade_in.new_order, exchange.hold);
-        match self.exchange_progress(order, hold, partner) {
+        match self.commitments().exchange_progress(order, hold, partner) {
             Some(_) => Ok(()),
             None => self.check_unpinned_checkout(hold, order, partner),
         }
@@ -45,7 +45,7 @@ impl Sale {
     ) -> CommandResult {
         let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
         let (order, due) = (trade_in.new_order, exchange.due());
-        if self.exchange_progress(order, hold, partner).is_some() {
+        if self.commitments().exchange_progress(order, hold, partner).is_some() {
             return success();
         }
         if !exchange.by_buyer || exchange.seller != partner || exchange.old_event == trade_in.new_event {
@@ -54,8 +54,8 @@ impl Sale {
         let (held, _) = self.check_exchange_cart(exchange)?;
         let new = self.orders.check_new(order)?;
         let ended = self.check_new_request(order)?;
-        self.check_protocol_capacity()?;
-        self.check_needs_no_group(hold)?;
+        self.extensions.protocol.check_capacity()?;
+        self.order_terms().check_needs_no_group(hold)?;
         let deal = Deal::DateExchange;
         if due > 0 {
             self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
@@ -75,7 +75,7 @@ impl Sale {
         if let Some(room) = self.room().filter(|_| self.is_high_demand())
             && let Some(visitor) = room.status(VisitorId(held.hold().buyer.0), partner)
         {
-            let registered = named_holders.iter().filter(|(_, it)| self.is_registered(visitor.number, it));
+            let registered = named_holders.iter().filter(|(_, it)| self.vault.is_registered(visitor.number, it));
             if registered.count() < exchange.ticket_types.len() {
                 return Err(Rejection::NamesDiffer);
             }

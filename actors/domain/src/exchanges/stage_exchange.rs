@@ -17,7 +17,7 @@ impl Sale {
         holders: &[Option<Arc<Envelope>>],
     ) -> CommandResult {
         let order = exchange.trade_in.new_order;
-        if self.check_credited(order).is_err() {
+        if self.after_sale.header.check_credited(order).is_err() {
             return success();
         }
         let (held, _) = self.check_exchange_cart(exchange)?;

@@ -74,6 +74,29 @@ impl Waitlist {
     pub(crate) fn parties(&self) -> impl Iterator<Item = &Party> {
         self.reserved.iter().chain(self.waiting.iter())
     }
+
+    /// Returns whether a hold is a waiting-list reservation that has not been extended.
+    pub(crate) fn is_reservation(&self, hold: &Hold) -> bool {
+        let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        self.reserved.iter().any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
+    }
+
+    /// Returns when a hold's waiting-list reservation ends, if it has one.
+    pub(crate) fn end_of_turn_ms(&self, hold: &Hold) -> Option<u64> {
+        let party = self.reserved.iter().find(|party| party.hold == hold.id)?;
+        Some(hold.placed_at_ms.saturating_add(party.reserve_ms))
+    }
+
+    pub(crate) fn check_invariants(&self, report: &mut InvariantReporter<'_>) {
+        let mut holds = std::collections::BTreeSet::new();
+        let repeated = self.parties().find(|party| !holds.insert(party.id));
+        report("a party is on the waiting list once", repeated.is_none(), format!("{repeated:?}"));
+        report(
+            "parties wait in the order in which they joined",
+            self.waiting.is_sorted_by_key(|party| party.visitor),
+            String::new(),
+        );
+    }
 }
 
 /// A party as staff and partners see it.
@@ -104,17 +127,5 @@ impl Sale {
         for party in core::mem::take(&mut self.extensions.waitlist).parties() {
             self.vault.remove_visitor(party.visitor);
         }
-    }
-
-    pub(crate) fn check_waitlist(&self, report: &mut InvariantReporter<'_>) {
-        let list = &self.extensions.waitlist;
-        let mut holds = std::collections::BTreeSet::new();
-        let repeated = list.parties().find(|party| !holds.insert(party.id));
-        report("a party is on the waiting list once", repeated.is_none(), format!("{repeated:?}"));
-        report(
-            "parties wait in the order in which they joined",
-            list.waiting.is_sorted_by_key(|party| party.visitor),
-            String::new(),
-        );
     }
 }

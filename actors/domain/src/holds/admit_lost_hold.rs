@@ -8,11 +8,12 @@ use onsale_core::ids::IdempotencyKey;
 
 use crate::command::service::{CommandResult, success};
 use crate::event::on_sale::SaleAction;
+use crate::event::sellers::Sellers;
 use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn admit_lost_hold(&mut self, hold_key: u128) -> CommandResult {
-        if self.extensions.sellers.is_some() || self.counter_only_ms().is_some() {
+        if self.extensions.sellers.is_some() || self.calendar().counter_only_ms().is_some() {
             self.checks_passed = true;
             // The default admits every partner.
             Arc::make_mut(self.extensions.sellers.get_or_insert_default()).lost_hold_key = Some(hold_key);
@@ -23,9 +24,12 @@ impl Sale {
     /// Returns the action as which the sales guard checks the `PlaceHold` with this key.
     #[inline]
     pub(crate) fn hold_action(&self, key: IdempotencyKey) -> SaleAction {
-        match &self.extensions.sellers {
-            Some(sellers) if sellers.lost_hold_key == Some(key.0) => SaleAction::Counter,
-            _ => SaleAction::Purchase,
-        }
+        self.extensions.sellers.as_ref().map_or(SaleAction::Purchase, |it| it.hold_action(key))
+    }
+}
+
+impl Sellers {
+    fn hold_action(&self, key: IdempotencyKey) -> SaleAction {
+        if self.lost_hold_key == Some(key.0) { SaleAction::Counter } else { SaleAction::Purchase }
     }
 }

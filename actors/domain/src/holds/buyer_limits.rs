@@ -161,7 +161,9 @@ impl Sale {
     ) -> Result<(), Rejection> {
         let moved = match hold.and_then(|id| self.seating.hold(id)) {
             Some(hold) => vec![self.hold_claim(order, hold)],
-            None => Vec::from_iter(self.exchange_family(order).into_iter().filter_map(|it| self.order_claim(it))),
+            None => Vec::from_iter(
+                self.exchange_family(order).into_iter().filter_map(|it| self.order_book().order_claim(it)),
+            ),
         };
         let Some(first) = moved.first() else {
             return Ok(());
@@ -195,7 +197,7 @@ impl Sale {
             if limit > 0 && already > 0 && already.saturating_add(new.tickets) > limit {
                 return Err(Rejection::LimitPerBuyer { limit, already });
             }
-            let max = self.awaited_per_buyer();
+            let max = self.extensions.options.awaited_per_buyer();
             let awaited = counted().filter(|it| it.is_awaited).map(|it| it.tickets);
             if new.is_awaited && awaited.fold(new.tickets, u32::saturating_add) > max {
                 return Err(Rejection::TransferLimit { max });
@@ -216,7 +218,7 @@ impl Sale {
             self.on_order_displaced(order);
             self.release_held(held, changes);
         } else if self.payment(order).is_some() {
-            self.change_payment(order, |it| (it.stage, it.lapsed) = (Stage::Over, None));
+            self.edit_orders().change_payment(order, |it| (it.stage, it.lapsed) = (Stage::Over, None));
         } else {
             self.on_checkout_forgotten(order);
         }

@@ -49,7 +49,7 @@ impl Sale {
             checked => checked?,
         };
         // A counter must not jump the queue: only the venue itself may sell, and only while nobody is waiting.
-        let room = self.room().filter(|_| terms.seats > 0 || !self.is_linked_hold(cmd.hold));
+        let room = self.room().filter(|_| terms.seats > 0 || !self.ticket_book().is_linked_hold(cmd.hold));
         if !is_exempt && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0) {
             return Err(Rejection::QueueRequired);
         }
@@ -86,14 +86,14 @@ impl Sale {
         channel: ChannelId,
         is_exempt: bool,
     ) -> Result<PickedTickets, Rejection> {
-        let closed = self.exclusions(cmd);
+        let closed = self.pricing().exclusions(cmd);
         if !self.seating.has_inventory() {
             let picked = self.seating.pick(cmd, &closed)?;
             let heads = self.seating.places(cmd, &picked);
             return Ok(PickedTickets { weight: LimitUsage::from_seats(heads.len() as u32), picked, heads, trip: None });
         }
         let mut context = SaleContext { channel: (!is_exempt).then_some(channel), now_ms: self.now_ms };
-        let spare = self.spare_for_hold(cmd.hold);
+        let spare = self.ticket_book().spare_for_hold(cmd.hold);
         loop {
             match self.seating.compose(cmd, &closed, context, &spare) {
                 // An exempt cart may take places that go on sale later, so retry as of that time.

@@ -19,6 +19,7 @@ use onsale_core::seating::{LimitUsage, Picked, PickedTickets, SaleContext};
 
 use crate::command::Request;
 use crate::event::on_sale::SaleAction;
+use crate::holds::room::spend_pass;
 use crate::sale::Sale;
 
 /// The new contents of a hold. The lists are those of `PlaceHold`.
@@ -84,7 +85,7 @@ impl Sale {
             };
             let cmd = change.to_place_hold(old.buyer);
             // If admission has ended for some sections or ticket types, keep those out of the hold.
-            if sale.may_lack_entry(sale.now_ms) {
+            if sale.calendar().may_lack_entry(sale.now_ms) {
                 sale.with_open_entry(SaleAction::Purchase, &cmd, sale.now_ms, pick)
             } else {
                 pick(sale, &cmd)
@@ -125,7 +126,7 @@ impl Sale {
         // Charge added tickets to the buyer's waiting-room pass, or credit removed ones back.
         let [before, after] = [&old.seats, &seats].map(|seats| self.seating.limit_usage(seats).tickets);
         if after > before {
-            self.spend_pass(old.buyer, old.partner, None, after.abs_diff(before));
+            spend_pass(self.room.as_deref_mut(), old.buyer, old.partner, None, after.abs_diff(before));
         } else if let Some(room) = &mut self.room {
             room.credit_tickets(VisitorId(old.buyer.0), old.partner, after.abs_diff(before));
         }
@@ -186,7 +187,7 @@ impl Sale {
         if self.seating.has_inventory() {
             self.seating.check_composed_terms(cmd, old.channel, now_ms)?;
             let context = SaleContext { channel: Some(old.channel), now_ms };
-            let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));
+            let (closed, spare) = (self.pricing().exclusions(cmd), self.ticket_book().spare_for_hold(old.id));
             let tickets = self.seating.compose(cmd, &closed, context, &spare)?;
             return self.unless_departed(tickets, now_ms);
         }
@@ -194,7 +195,7 @@ impl Sale {
             return Err(Rejection::TripInvalid);
         }
         let terms = self.seating.check_terms(cmd, old.channel, now_ms)?;
-        let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
+        let picked = self.seating.pick(cmd, &self.pricing().exclusions(cmd))?;
         Ok(PickedTickets {
             heads: self.seating.places(cmd, &picked),
             picked,

@@ -16,10 +16,10 @@ impl Sale {
     #[inline]
     pub fn check_checkout_at(&self, hold: &Hold, now_ms: u64) -> Result<(), Rejection> {
         if self.extensions.add_ons.is_some() {
-            self.check_linked_hold(hold)?;
+            self.ticket_book().check_linked_hold(hold)?;
         }
         // Fast path: no single ticket can fail the check, so only the sale itself is checked.
-        if !self.may_lack_entry(now_ms) && !self.has_unindexed_tickets(hold) {
+        if !self.calendar().may_lack_entry(now_ms) && !self.order_terms().has_unindexed_tickets(hold) {
             return self.check_on_sale(SaleAction::Checkout, [], now_ms);
         }
         let price = self.orders.hold_price(hold.id).map(|price| &**price);

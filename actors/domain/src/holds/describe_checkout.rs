@@ -12,6 +12,7 @@ use onsale_core::rejection::Rejection;
 use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
+use crate::sale::parts::Contacts;
 
 impl Sale {
     /// `holders_and_answers` mixes two kinds of envelope, which are numbered differently:
@@ -66,19 +67,6 @@ impl Sale {
         success()
     }
 
-    /// Returns the buying group that was stored for a new order.
-    pub(crate) fn checkout_group(&self, order: OrderId) -> Option<(PartnerId, String)> {
-        if !self.vault.has_checkouts() {
-            return None;
-        }
-        self.vault.checkouts(order..=order).find_map(|(_, _, entry)| match entry.origin {
-            Origin::Checkout { hold, group, .. } if group > 0 && hold == self.orders.get(order).map(|it| it.hold) => {
-                Some((entry.partner, group.to_string()))
-            }
-            _ => None,
-        })
-    }
-
     /// Removes the selected entries of an unpaid order from the vault, and returns them.
     pub(crate) fn take_checkout(
         &mut self,
@@ -92,5 +80,22 @@ impl Sale {
         let selected = entries.filter(|(_, _, entry)| predicate(self, entry));
         let numbers: Vec<u32> = selected.map(|(_, number, _)| number).collect();
         numbers.into_iter().filter_map(|number| self.vault.remove(number)).collect()
+    }
+}
+
+impl Contacts<'_> {
+    /// Returns the buying group that was stored for a new order.
+    pub(crate) fn checkout_group(self, order: OrderId) -> Option<(PartnerId, String)> {
+        if !self.vault.has_checkouts() {
+            return None;
+        }
+        self.vault.checkouts(order..=order).find_map(|(_, _, entry)| match entry.origin {
+            Origin::Checkout { hold, group, .. }
+                if group > 0 && hold == self.book.orders.get(order).map(|it| it.hold) =>
+            {
+                Some((entry.partner, group.to_string()))
+            }
+            _ => None,
+        })
     }
 }

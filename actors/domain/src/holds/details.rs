@@ -35,9 +35,9 @@ impl Sale {
         let ticket = |place: SeatRef| HeldTicket {
             place,
             last_section: self.seating.last_section(place.section, trip),
-            category: self.category(place),
+            category: self.catalogue().category(place),
             is_standing: !self.seating.is_seated(place.section),
-            is_add_on: self.sells_add_ons_in(place.section),
+            is_add_on: self.policy().sells_add_ons_in(place.section),
         };
         let tickets = self.places_of(&primary_places).map(ticket).collect();
         let total_with = |by_post| {

@@ -10,6 +10,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::seating::{CheckedHold, ClosedCategories};
 
 use crate::sale::Sale;
+use crate::sale::parts::Seats;
 
 impl Sale {
     /// Returns an empty hold that expires after one millisecond.
@@ -23,18 +24,6 @@ impl Sale {
             deadline_ms: self.now_ms.saturating_add(1),
             seats: SeatRuns::default(),
         }
-    }
-
-    /// Sorts places that a caller has named, and checks that they exist.
-    pub(crate) fn check_exact_seats(&self, hold: &Hold, seats: &[SeatRun]) -> Result<SeatRuns, Rejection> {
-        let count = seats.iter().fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
-        if count as usize > TICKETS_MAX {
-            return Err(Rejection::TooManySeats { asked: count, max: TICKETS_MAX as u32 });
-        }
-        let places = self.seating.normalize(seats)?;
-        let exact = self.exact_seats(&places);
-        self.seating.check_exist(&exact.to_request(hold))?;
-        Ok(places)
     }
 
     /// Prices places without discounts, adding the fees of `fee_channel` if it is set. An empty name in `kinds` selects
@@ -54,7 +43,7 @@ impl Sale {
         let tickets = self.places_of(&primary).zip(kinds).map(|(place, name)| {
             let kind = current.list.types.iter().position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
             let kind = kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16;
-            let category = self.category(place);
+            let category = self.catalogue().category(place);
             let unsold = Rejection::TicketTypeNotSoldHere { ticket_type: kind, category };
             let listed = current.list.list_price(category, kind).ok_or(unsold)?;
             let fare = self.seating.fare(place.section, trip);
@@ -76,7 +65,7 @@ impl Sale {
         price: Option<Price>,
         changes: &mut Vec<Change>,
     ) -> Result<CheckedHold, Rejection> {
-        let exact = self.exact_seats(places);
+        let exact = self.seats().exact_seats(places);
         let picked = self.seating.pick(&exact.to_request(&hold), &ClosedCategories::default())?;
 
         self.checks_passed = true;
@@ -90,5 +79,19 @@ impl Sale {
         self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
         self.emit(changes, Fact::HoldPlaced { hold: id, buyer, partner, channel, seats: runs.seats(), deadline_ms });
         self.seating.check_hold(id, partner)
+    }
+}
+
+impl Seats<'_> {
+    /// Sorts places that a caller has named, and checks that they exist.
+    pub(crate) fn check_exact_seats(self, hold: &Hold, seats: &[SeatRun]) -> Result<SeatRuns, Rejection> {
+        let count = seats.iter().fold(0_u32, |sum, run| sum.saturating_add(run.count.into()));
+        if count as usize > TICKETS_MAX {
+            return Err(Rejection::TooManySeats { asked: count, max: TICKETS_MAX as u32 });
+        }
+        let places = self.seating.normalize(seats)?;
+        let exact = self.exact_seats(&places);
+        self.seating.check_exist(&exact.to_request(hold))?;
+        Ok(places)
     }
 }

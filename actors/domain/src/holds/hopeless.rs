@@ -33,7 +33,7 @@ impl Sale {
             return None;
         }
         // Some tickets might no longer admit anyone. Consider only those that do, or reject the hold for that reason.
-        if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
+        if self.calendar().may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
             let result = self.with_open_entry(self.hold_action(request.key), params, now_ms, |sale, params| {
                 Ok(sale.hopeless_hold(request, params, now_ms))
             });
@@ -48,7 +48,7 @@ impl Sale {
             return self.hopeless_composed(request, params, now_ms);
         }
         match self.check_place_hold(request, params) {
-            Ok(_) => self.seating.first_line_rejection(params, &self.exclusions(params)),
+            Ok(_) => self.seating.first_line_rejection(params, &self.pricing().exclusions(params)),
             Err(rejection @ Rejection::NotOnSale { .. }) => Some(rejection),
             Err(_) => None,
         }

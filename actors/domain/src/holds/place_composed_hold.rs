@@ -47,12 +47,12 @@ impl Sale {
         self.check_on_sale(self.hold_action(request.key), [], now_ms)?;
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
-        if terms.seats > 0 || !self.is_linked_hold(cmd.hold) {
+        if terms.seats > 0 || !self.ticket_book().is_linked_hold(cmd.hold) {
             self.check_pass(cmd, partner, channel, terms.seats)?;
         }
         self.seating.check_limits(partner, cmd.buyer, channel, LimitUsage { tickets: terms.seats, places: 0 })?;
         self.check_kept_standing(cmd.lines)?;
-        let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
+        let (closed, spare) = (self.pricing().exclusions(cmd), self.ticket_book().spare_for_hold(cmd.hold));
         let context = SaleContext { channel: Some(channel), now_ms };
         let composed = self.seating.compose(cmd, &closed, context, &spare)?;
         Ok((terms, self.unless_departed(composed, now_ms)?))

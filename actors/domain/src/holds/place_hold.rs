@@ -25,7 +25,9 @@ use onsale_core::rejection::Rejection;
 use onsale_core::seating::{ClosedCategories, LimitUsage, Picked, Seating, Terms};
 
 use crate::command::Request;
+use crate::holds::room::spend_pass;
 use crate::sale::Sale;
+use crate::sale::parts::Pricing;
 
 impl Sale {
     #[inline]
@@ -41,7 +43,7 @@ impl Sale {
             self.check_seller(request.partner)?;
         }
         // If admission has ended for some sections or ticket types, keep those out of the hold.
-        if self.may_lack_entry(self.now_ms) {
+        if self.calendar().may_lack_entry(self.now_ms) {
             let (action, now_ms) = (self.hold_action(request.key), self.now_ms);
             return self.with_open_entry(action, cmd, now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
         }
@@ -59,7 +61,7 @@ impl Sale {
             return self.place_composed_hold(request, cmd, changes);
         }
         let terms = self.check_place_hold(request, cmd)?;
-        let picked = self.seating.pick(cmd, &self.exclusions(cmd))?;
+        let picked = self.seating.pick(cmd, &self.pricing().exclusions(cmd))?;
         let fill = |seating: &Seating, places: &mut Vec<SeatRef>| seating.push_places(cmd, &picked, places);
         let price = match self.price_of(request, cmd, fill, None) {
             Ok(price) => price,
@@ -102,21 +104,10 @@ impl Sale {
                 prices.reserve(price, hold, self.seating.buyer(partner, buyer));
             }
         }
-        self.spend_pass(buyer, partner, cmd.token, seats);
+        spend_pass(self.room.as_deref_mut(), buyer, partner, cmd.token, seats);
         self.emit_seats(runs.as_slice(), SeatState::Free, SeatState::Held, changes);
         self.emit(changes, Fact::HoldPlaced { hold, buyer, partner, channel, seats: runs.seats(), deadline_ms });
         self.done(deadline_ms, runs)
-    }
-
-    /// Returns the price categories in which the requested ticket types are not sold.
-    #[inline]
-    pub(crate) fn exclusions(&self, cmd: &PlaceHold<'_>) -> ClosedCategories {
-        let Some(prices) = self.orders.prices().filter(|prices| !prices.sells_all()) else {
-            return ClosedCategories::default();
-        };
-        let counts: Vec<u16> = cmd.lines.iter().map(HoldLine::tickets).collect();
-        let default = PurchaseOptions::default();
-        ClosedCategories(prices.exclusions(cmd.options.unwrap_or(&default), &counts))
     }
 
     /// Prices the tickets, or returns `None` if the sale has no price list. `fill` appends each ticket's first place to
@@ -156,13 +147,16 @@ impl Sale {
         }
         locations.clear();
         locations.extend(
-            places.iter().map(|place| PriceLocation { category: self.category(*place), section: Some(place.section) }),
+            places.iter().map(|place| PriceLocation {
+                category: self.catalogue().category(*place),
+                section: Some(place.section),
+            }),
         );
-        let fares = self.fares(&locations, trip);
+        let fares = self.catalogue().fares(&locations, trip);
         let default = PurchaseOptions::default();
         let options = cmd.options.unwrap_or(&default);
         let has_members = self.extensions.memberships.is_some();
-        let for_member = has_members.then(|| self.member_options(cmd.hold, options)).flatten();
+        let for_member = has_members.then(|| self.member_cards().member_options(cmd.hold, options)).flatten();
         let options = for_member.as_deref().unwrap_or(options);
         let may_be_shared = !options.codes.is_empty() && !self.extensions.shares.is_empty();
         let allowances = if may_be_shared { self.allowances(cmd.hold) } else { Vec::new() };
@@ -174,7 +168,7 @@ impl Sale {
             options,
             spots: &locations,
             fares: &fares,
-            add_ons: &self.add_ons(),
+            add_ons: &self.catalogue().add_ons(),
             allowances: &allowances,
         };
         let old_date_ms = old_price.map_or(0, |it| self.date_of(it.at_ms));
@@ -185,7 +179,7 @@ impl Sale {
             None => prices.check(&query)?,
             Some(old_price) => prices.check_change(&query, old_price, old_date_ms)?,
         };
-        if self.is_season_with_presale(options) {
+        if self.pricing().is_season_with_presale(options) {
             self.check_season_presale(request, cmd.hold, price.get())?;
         }
         if has_members {
@@ -218,5 +212,18 @@ impl Sale {
         self.seating.check_limits(request.partner, cmd.buyer, request.channel, LimitUsage::from_seats(terms.seats))?;
         self.check_kept_standing(cmd.lines)?;
         Ok(terms)
+    }
+}
+
+impl Pricing<'_> {
+    /// Returns the price categories in which the requested ticket types are not sold.
+    #[inline]
+    pub(crate) fn exclusions(self, cmd: &PlaceHold<'_>) -> ClosedCategories {
+        let Some(prices) = self.orders.prices().filter(|prices| !prices.sells_all()) else {
+            return ClosedCategories::default();
+        };
+        let counts: Vec<u16> = cmd.lines.iter().map(HoldLine::tickets).collect();
+        let default = PurchaseOptions::default();
+        ClosedCategories(prices.exclusions(cmd.options.unwrap_or(&default), &counts))
     }
 }

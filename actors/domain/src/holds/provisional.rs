@@ -10,6 +10,7 @@ use onsale_core::rejection::{Phase, Rejection};
 
 use crate::command::{Command, Request, Service};
 use crate::sale::Sale;
+use crate::sale::parts::Catalogue;
 
 impl Sale {
     /// Returns why a request must be refused if the real time is `later_ms`. A retry passes, to get its first answer.
@@ -18,7 +19,9 @@ impl Sale {
         if self.has_cached_outcome(request.partner, request.key) || self.has_referenced_call(request) {
             return None;
         }
-        if matches!(request.command, Command::PlaceHold(_)) && self.ends_within_jump(self.counter_only_ms(), later_ms) {
+        if matches!(request.command, Command::PlaceHold(_))
+            && self.ends_within_jump(self.calendar().counter_only_ms(), later_ms)
+        {
             return Some(Rejection::NotOnSale { phase: Phase::Closed });
         }
         match &request.command {
@@ -78,9 +81,14 @@ impl Sale {
         }
         let section = sections.into_iter().find(|&section| {
             let slot_ms = self.slot(section).map(|slot| slot.sold_until_ms);
-            [slot_ms, self.section_entry_ends_ms(section), self.departs_ms(section), self.batches_end_ms(section)]
-                .into_iter()
-                .any(|deadline_ms| self.ends_within_jump(deadline_ms, later_ms))
+            [
+                slot_ms,
+                self.catalogue().section_entry_ends_ms(section),
+                self.departs_ms(section),
+                self.batches_end_ms(section),
+            ]
+            .into_iter()
+            .any(|deadline_ms| self.ends_within_jump(deadline_ms, later_ms))
         })?;
         Some(Rejection::SectionNotOnSale { section, from_ms: 0 })
     }
@@ -107,19 +115,21 @@ impl Sale {
     fn checkout_rejection(&self, hold: HoldId, later_ms: u64) -> Option<Rejection> {
         let runs = self.seating.hold(hold)?.seats.as_slice().iter();
         let event_ms = self.event_ends_ms().map(|at_ms| at_ms.max(self.sale_closes_ms().unwrap_or(0)));
-        let mut ends = runs.filter_map(|run| self.section_entry_ends_ms(run.section).or(event_ms));
+        let mut ends = runs.filter_map(|run| self.catalogue().section_entry_ends_ms(run.section).or(event_ms));
         let until_ms = ends.find(|at_ms| self.ends_within_jump(Some(*at_ms), later_ms))?;
         Some(Rejection::EntryEnded { until_ms })
-    }
-
-    /// Returns the end of a section's last entry rule, if all have one.
-    fn section_entry_ends_ms(&self, section: u16) -> Option<u64> {
-        let (_, until_ms) = self.product(section).validity();
-        (until_ms > 0).then_some(until_ms)
     }
 
     /// Returns whether a deadline lies between the sale's time and `later_ms`. The sale itself enforces earlier ones.
     fn ends_within_jump(&self, deadline_ms: Option<u64>, later_ms: u64) -> bool {
         deadline_ms.is_some_and(|at_ms| self.now_ms < at_ms && at_ms <= later_ms)
+    }
+}
+
+impl Catalogue<'_> {
+    /// Returns the end of a section's last entry rule, if all have one.
+    fn section_entry_ends_ms(self, section: u16) -> Option<u64> {
+        let (_, until_ms) = self.product(section).validity();
+        (until_ms > 0).then_some(until_ms)
     }
 }

@@ -30,7 +30,7 @@ impl Sale {
         let Hold { buyer, partner, channel, deadline_ms, .. } = *held.hold();
 
         let owner = self.seating.buyer(partner, buyer);
-        let add_ons = self.add_ons();
+        let add_ons = self.catalogue().add_ons();
         let mut new_price = None;
         if let Some(prices) = self.orders.prices_mut() {
             let remaining = self.seating.remaining_sections(&held.hold().seats, split.freed());

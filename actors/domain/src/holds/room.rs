@@ -28,6 +28,7 @@ use onsale_core::waiting_room::{Refusal, Token, WaitingRoom};
 pub use set_room::SetRoom;
 
 use crate::sale::Sale;
+use crate::sale::parts::Catalogue;
 
 impl Sale {
     /// Runs the waiting room's due timers, and opens an announced sale if the room has opened.
@@ -90,7 +91,7 @@ impl Sale {
         let visitor = VisitorId(params.buyer.0);
         let result = match (&self.room, params.token) {
             (None, _) => Ok(()),
-            (Some(room), None) if self.has_named_passes() => {
+            (Some(room), None) if self.catalogue().has_named_passes() => {
                 room.check_pass(visitor, partner, seats).and_then(|()| room.check_party(visitor, partner, seats))
             }
             (Some(room), None) => room.check_pass(visitor, partner, seats),
@@ -104,13 +105,6 @@ impl Sale {
             refusal => refusal.into(),
         })?;
         self.check_visitor_limit(params, partner, channel, seats)
-    }
-
-    /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have
-    /// several.
-    #[inline]
-    fn has_named_passes(&self) -> bool {
-        self.is_high_demand() && self.has(Feature::NamedVisitors) && !self.seating.has_inventory()
     }
 
     /// Checks a visitor's tickets of all turns. A partner's own waiting room sets the limit of its tokens.
@@ -130,19 +124,6 @@ impl Sale {
         }
     }
 
-    #[inline]
-    pub(crate) fn spend_pass(&mut self, buyer: BuyerId, partner: PartnerId, token: Option<Token>, seats: u32) {
-        if planted(Bug::PassAtTheEdge) {
-            return;
-        }
-        let visitor = VisitorId(buyer.0);
-        match (&mut self.room, token) {
-            (None, _) => {}
-            (Some(room), None) => room.spend(visitor, partner, seats),
-            (Some(room), Some(token)) => room.spend_external_token(visitor, partner, token, seats),
-        }
-    }
-
     /// Credits seats that were released unpaid back to the buyer's pass.
     #[inline]
     pub(crate) fn credit_pass(&mut self, buyer: BuyerId, partner: PartnerId, seats: &SeatRuns) {
@@ -150,5 +131,35 @@ impl Sale {
             let tickets = self.seating.limit_usage(seats).tickets;
             room.credit_tickets(VisitorId(buyer.0), partner, tickets);
         }
+    }
+}
+
+impl Catalogue<'_> {
+    /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have
+    /// several.
+    #[inline]
+    fn has_named_passes(self) -> bool {
+        self.calendar.header.is_high_demand()
+            && Feature::NamedVisitors.is_active_at(self.calendar.level)
+            && !self.seating.has_inventory()
+    }
+}
+
+#[inline]
+pub(crate) fn spend_pass(
+    room: Option<&mut WaitingRoom>,
+    buyer: BuyerId,
+    partner: PartnerId,
+    token: Option<Token>,
+    seats: u32,
+) {
+    if planted(Bug::PassAtTheEdge) {
+        return;
+    }
+    let visitor = VisitorId(buyer.0);
+    match (room, token) {
+        (None, _) => {}
+        (Some(room), None) => room.spend(visitor, partner, seats),
+        (Some(room), Some(token)) => room.spend_external_token(visitor, partner, token, seats),
     }
 }

@@ -24,7 +24,7 @@ impl Sale {
                 return Err(Rejection::NotSealed);
             }
             if let Some(place) = position.checked_sub(1) {
-                self.ticket_of(order, place)?;
+                self.ticket_book().ticket_of(order, place)?;
             }
         }
 

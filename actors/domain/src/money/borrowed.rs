@@ -11,23 +11,14 @@ use crate::money::ledger::Account;
 use crate::orders::purchase::{Loan, Share, ShareId};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::OrderBook;
 
 /// The most shares in one message.
 const SHARES_MAX: usize = 256;
 
 impl Sale {
-    pub(crate) fn loans_from(&self, source: FundSource) -> Vec<(OrderId, Loan)> {
-        let orders = match source {
-            FundSource::Payment { order } => self.orders_funded_by(order),
-            _ => self.share_holders(source),
-        };
-        let of_order = |order| self.loans(order).iter().map(move |loan| (order, *loan));
-        orders.into_iter().flat_map(of_order).filter(|(_, loan)| loan.source == source).collect()
-    }
-
-    /// Returns how much of a payment or a share is in other events.
     pub fn lent(&self, source: FundSource) -> i64 {
-        sum(self.loans_from(source).iter().map(|(_, loan)| loan.left))
+        self.order_book().lent(source)
     }
 
     pub(crate) fn put_loan(&mut self, order: OrderId, loan: Loan) {
@@ -35,21 +26,6 @@ impl Sale {
         if let Some(stored) = loans.find(|it| it.id == loan.id) {
             *stored = loan;
         }
-    }
-
-    pub(crate) fn share_holders(&self, source: FundSource) -> Vec<OrderId> {
-        self.borrowed(source).map_or_else(Vec::new, |it| self.with_successors(it.order))
-    }
-
-    /// Returns an order, and those that it was exchanged for in this event.
-    pub(crate) fn with_successors(&self, order: OrderId) -> Vec<OrderId> {
-        let (mut holders, mut unvisited) = (Vec::new(), vec![order]);
-        while let Some(order) = unvisited.pop() {
-            let exchanges = self.after_sale_record(order).into_iter().flat_map(|it| &it.exchanges);
-            unvisited.extend(exchanges.map(|(_, new)| *new));
-            holders.push(order);
-        }
-        holders
     }
 
     /// Lowers a share and drafts the ledger leg, without notifying the lender.
@@ -79,5 +55,36 @@ impl Sale {
                 self.send(lender, Message::ShareBalances { shares });
             }
         }
+    }
+}
+
+impl OrderBook<'_> {
+    pub(crate) fn loans_from(self, source: FundSource) -> Vec<(OrderId, Loan)> {
+        let orders = match source {
+            FundSource::Payment { order } => self.orders_funded_by(order),
+            _ => self.share_holders(source),
+        };
+        let of_order = |order| self.purchases.loans_of(order).iter().map(move |loan| (order, *loan));
+        orders.into_iter().flat_map(of_order).filter(|(_, loan)| loan.source == source).collect()
+    }
+
+    /// Returns how much of a payment or a share is in other events.
+    pub(crate) fn lent(self, source: FundSource) -> i64 {
+        sum(self.loans_from(source).iter().map(|(_, loan)| loan.left))
+    }
+
+    pub(crate) fn share_holders(self, source: FundSource) -> Vec<OrderId> {
+        self.purchases.borrowed(source).map_or_else(Vec::new, |it| self.with_successors(it.order))
+    }
+
+    /// Returns an order, and those that it was exchanged for in this event.
+    pub(crate) fn with_successors(self, order: OrderId) -> Vec<OrderId> {
+        let (mut holders, mut unvisited) = (Vec::new(), vec![order]);
+        while let Some(order) = unvisited.pop() {
+            let exchanges = self.after_sale_record(order).into_iter().flat_map(|it| &it.exchanges);
+            unvisited.extend(exchanges.map(|(_, new)| *new));
+            holders.push(order);
+        }
+        holders
     }
 }

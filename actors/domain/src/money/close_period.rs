@@ -8,19 +8,16 @@ use onsale_core::rejection::Rejection;
 
 use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
+use crate::sale::after_sale::AfterSaleHeader;
 
 const PERIODS_MAX: usize = 10_000;
 
 impl Sale {
     /// Returns whether deleting the event would lose a real balance, or the figures of a closed period.
     pub fn has_financial_records(&self) -> bool {
-        let has_closed_posting = self.ledger().posting(0).is_some_and(|first| first.at_ms < self.closed_until_ms());
+        let has_closed_posting =
+            self.ledger().posting(0).is_some_and(|first| first.at_ms < self.after_sale.header.closed_until_ms());
         !self.rules().test_mode && (has_closed_posting || self.ledger().balances().next().is_some())
-    }
-
-    /// Returns the end of the last closed period, or 0.
-    pub(super) fn closed_until_ms(&self) -> u64 {
-        self.after_sale_header().closed_ms.last().copied().unwrap_or(0)
     }
 
     /// An `until_ms` of 0 means now.
@@ -30,7 +27,7 @@ impl Sale {
         if period_ends.contains(&until_ms) {
             return success();
         }
-        let closed_until_ms = self.closed_until_ms();
+        let closed_until_ms = self.after_sale.header.closed_until_ms();
         if !(closed_until_ms..=self.now_ms).contains(&until_ms) {
             return Err(Rejection::PeriodInvalid { closed_until_ms });
         }
@@ -47,7 +44,14 @@ impl Sale {
 
     /// Returns whether a period's payout includes the tax, which the organiser then pays as the seller on the invoices.
     pub fn organiser_keeps_tax(&self, period_end_ms: u64) -> bool {
-        let from_ms = self.extensions.holders.tax_paid_out_from_ms.unwrap_or(self.closed_until_ms());
+        let from_ms = self.extensions.holders.tax_paid_out_from_ms.unwrap_or(self.after_sale.header.closed_until_ms());
         self.has(Feature::OrganiserTax) && period_end_ms > from_ms
+    }
+}
+
+impl AfterSaleHeader {
+    /// Returns the end of the last closed period, or 0.
+    pub(super) fn closed_until_ms(&self) -> u64 {
+        self.closed_ms.last().copied().unwrap_or(0)
     }
 }

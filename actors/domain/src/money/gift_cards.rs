@@ -29,6 +29,7 @@ use crate::money::ledger::Account;
 use crate::protocol::Serial;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::{Pricing, StoredValue};
 
 /// The `voucher_key` of a card's first code.
 pub type CardKey = u128;
@@ -204,34 +205,28 @@ impl GiftCards {
 impl Sale {
     #[inline]
     pub fn sells_gift_cards(&self) -> bool {
-        self.gift_cards().is_some_and(|it| it.is_selling)
+        self.stored_value().sells_gift_cards()
     }
 
     pub fn has_gift_cards(&self) -> bool {
-        self.sells_gift_cards() || self.gift_entries().next().is_some()
+        self.sells_gift_cards() || self.stored_value().gift_entries().next().is_some()
     }
 
     /// Returns the cards' credit on the event's voucher account. It is negative if more was spent here than issued.
     pub fn gift_card_balance(&self) -> i64 {
-        sum(self.gift_entries().map(|(_, it)| it.posted()))
+        sum(self.stored_value().gift_entries().map(|(_, it)| it.posted()))
     }
 
     /// Returns whether an order was paid with a gift card, or refunded to one.
     pub fn uses_gift_card(&self, order: OrderId) -> bool {
-        self.gift_entries_of(self.first_order(order)).iter().any(|(_, it)| it.kind != EntryKind::Sale)
-    }
-
-    pub(crate) fn is_voucher_frozen(&self, key: CardKey) -> bool {
-        self.gift_cards().is_some_and(|it| it.frozen_vouchers.contains(&key))
-    }
-
-    pub(crate) fn money_unit(&self) -> Unit {
-        let decimals = self.price_list().map_or(0, |(_, it)| it.list.decimals);
-        (self.currency(), decimals)
+        self.stored_value()
+            .gift_entries_of(self.order_book().first_order(order))
+            .iter()
+            .any(|(_, it)| it.kind != EntryKind::Sale)
     }
 
     #[inline]
-    fn gift_cards(&self) -> Option<&GiftCards> {
+    pub(crate) fn gift_cards(&self) -> Option<&GiftCards> {
         self.extensions.gift_cards.as_deref()
     }
 
@@ -240,25 +235,13 @@ impl Sale {
         Arc::make_mut(self.extensions.gift_cards.get_or_insert_default())
     }
 
-    pub(crate) fn gift_entries(&self) -> impl Iterator<Item = (EntryId, Entry)> {
-        self.gift_cards().into_iter().flat_map(GiftCards::entries)
-    }
-
-    fn gift_entries_of(&self, order: OrderId) -> Vec<(EntryId, Entry)> {
-        Vec::from_iter(self.gift_cards().into_iter().flat_map(|it| it.entries.range((order, 0), (order, u128::MAX))))
-    }
-
-    pub(crate) fn gift_entry(&self, id: EntryId) -> Option<Entry> {
-        self.gift_cards()?.entries.get(id)
-    }
-
     pub(crate) fn check_gift_organiser(&self, organiser: SaleId) -> Result<(), Rejection> {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let is_other = self.gift_cards().is_some_and(|it| it.organiser != organiser);
         if !organiser.is_organiser() || is_other && self.has_gift_cards() {
             return Err(Rejection::UnknownVoucher);
         }
-        self.check_protocol_capacity()
+        self.extensions.protocol.check_capacity()
     }
 
     /// Links the event to an organiser's cards. An existing secret is kept.
@@ -269,7 +252,7 @@ impl Sale {
 
     /// Changes an entry, reports it, and drafts the voucher account. Returns the amount that it credits.
     pub(crate) fn change_gift_entry(&mut self, id: EntryId, change: impl FnOnce(&mut Entry)) -> i64 {
-        let old = self.gift_entry(id).unwrap_or_default();
+        let old = self.stored_value().gift_entry(id).unwrap_or_default();
         let mut new = old;
         change(&mut new);
         if new != old {
@@ -279,7 +262,7 @@ impl Sale {
         let amount = new.posted().saturating_sub(old.posted());
         if amount != 0 {
             self.draft(Account::Vouchers, amount.saturating_neg());
-            let currency = self.currency();
+            let currency = self.pricing().currency();
             self.after_sale.ledger.draft_gift_card_cover(currency, amount);
         }
         amount
@@ -287,20 +270,15 @@ impl Sale {
 
     fn report_gift_entries(&mut self, entries: Vec<(EntryId, Entry)>) {
         if let Some(organiser) = self.gift_cards().map(|it| it.organiser) {
-            self.send(organiser, Message::GiftCardReport { report: self.gift_report(entries) });
+            self.send(organiser, Message::GiftCardReport { report: self.stored_value().gift_report(entries) });
         }
-    }
-
-    fn gift_report(&self, entries: Vec<(EntryId, Entry)>) -> Report {
-        let (is_test, unit) = (self.rules().test_mode, self.money_unit());
-        Report { is_selling: self.sells_gift_cards(), is_test, unit, entries, is_complete: false }
     }
 
     /// Works like `repay` for money that may have come from a gift card.
     pub(crate) fn repay_order(&mut self, order: OrderId, partner: PartnerId, fund: Fund) {
         if let FundSource::Voucher { key } = fund.source
-            && let id = (self.first_order(order), key)
-            && self.gift_entry(id).or(self.gift_entry((NO_ORDER, key))).is_some()
+            && let id = (self.order_book().first_order(order), key)
+            && self.stored_value().gift_entry(id).or(self.stored_value().gift_entry((NO_ORDER, key))).is_some()
         {
             self.change_gift_entry(id, |it| it.credited = it.credited.saturating_add(fund.amount));
         } else {
@@ -317,8 +295,43 @@ impl Sale {
             Reply::Suspension { is_suspended } => self.on_gift_card_suspension(id, is_suspended),
         }
     }
+}
 
-    pub(crate) fn is_gift_payment_suspended(&self, id: EntryId) -> bool {
+impl StoredValue<'_> {
+    #[inline]
+    pub(crate) fn sells_gift_cards(self) -> bool {
+        self.gift_cards.is_some_and(|it| it.is_selling)
+    }
+
+    pub(crate) fn is_voucher_frozen(self, key: CardKey) -> bool {
+        self.gift_cards.is_some_and(|it| it.frozen_vouchers.contains(&key))
+    }
+
+    pub(crate) fn gift_entries(self) -> impl Iterator<Item = (EntryId, Entry)> {
+        self.gift_cards.into_iter().flat_map(GiftCards::entries)
+    }
+
+    fn gift_entries_of(self, order: OrderId) -> Vec<(EntryId, Entry)> {
+        Vec::from_iter(self.gift_cards.into_iter().flat_map(|it| it.entries.range((order, 0), (order, u128::MAX))))
+    }
+
+    pub(crate) fn gift_entry(self, id: EntryId) -> Option<Entry> {
+        self.gift_cards?.entries.get(id)
+    }
+
+    fn gift_report(self, entries: Vec<(EntryId, Entry)>) -> Report {
+        let (is_test, unit) = (self.book.seating.rules().test_mode, self.book.pricing().money_unit());
+        Report { is_selling: self.sells_gift_cards(), is_test, unit, entries, is_complete: false }
+    }
+
+    pub(crate) fn is_gift_payment_suspended(self, id: EntryId) -> bool {
         self.gift_entry(id).is_some_and(|it| it.is_suspended)
+    }
+}
+
+impl Pricing<'_> {
+    pub(crate) fn money_unit(self) -> Unit {
+        let decimals = self.price_list().map_or(0, |(_, it)| it.list.decimals);
+        (self.currency(), decimals)
     }
 }

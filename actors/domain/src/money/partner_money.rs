@@ -86,10 +86,10 @@ impl Sale {
         if let Some(id) = self.nth_order(number)
             && let Some(order) = self.orders.get(id)
         {
-            self.read_collected(id, |at_ms, item, amount| {
+            self.order_book().read_collected(id, |at_ms, item, amount| {
                 if let Some((item, signed)) = buyer_item(item, amount) {
-                    add(order.partner, self.currency(), at_ms, item, signed);
-                    add(order.partner, self.currency(), at_ms, PartnerItem::Commission, amount);
+                    add(order.partner, self.pricing().currency(), at_ms, item, signed);
+                    add(order.partner, self.pricing().currency(), at_ms, PartnerItem::Commission, amount);
                 }
             });
         }

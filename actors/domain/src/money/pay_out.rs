@@ -12,7 +12,7 @@ impl Sale {
     pub(crate) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> CommandResult {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         // Pay nothing out while an exchange from another event may still be refused.
-        self.check_credited(order)?;
+        self.after_sale.header.check_credited(order)?;
         let owed = self.debt(Creditor::Buyer { order });
         if amount != owed || owed == 0 {
             return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });

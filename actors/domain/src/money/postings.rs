@@ -19,12 +19,9 @@ use crate::orders::season_part::Share;
 use crate::orders::{GroupMembership, GroupStage};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, Premium};
+use crate::sale::parts::{OrderBook, Pricing, Seats};
 
 impl Sale {
-    pub(crate) fn currency(&self) -> Currency {
-        self.orders.prices().map_or([0; 3], Prices::currency)
-    }
-
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
         self.shares_with(order, price, sections, self.referral_terms(order))
     }
@@ -50,25 +47,14 @@ impl Sale {
     /// Splits the price of the tickets that an order has now.
     pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
         let price = self.orders.price_of(order);
-        price.and_then(|price| self.shares(order, price, &self.sections_of(order))).unwrap_or_default()
-    }
-
-    /// Returns the section in which each ticket of an order was bought.
-    pub(crate) fn sections_of(&self, order: OrderId) -> Vec<u16> {
-        let current = || self.sold_seats(order).map(|sold| self.sections_in(&sold.seats));
-        self.bought_sections(order).or_else(current).unwrap_or_default()
-    }
-
-    pub(crate) fn sections_in(&self, places: &SeatRuns) -> Vec<u16> {
-        let primary = self.seating.primary_places(places);
-        self.places_of(&primary).map(|place| place.section).collect()
+        price.and_then(|price| self.shares(order, price, &self.order_book().sections_of(order))).unwrap_or_default()
     }
 
     /// Announces a new order in the outbox, drafts each party's share of it, and returns its total.
     pub(crate) fn draft_earnings(&mut self, order: OrderId) -> i64 {
         self.adopt_referral(order);
         self.notify(order, OutboxTopic::Placed);
-        let currency = self.currency();
+        let currency = self.pricing().currency();
         self.draft_cached_earnings(order, currency).unwrap_or_else(|| {
             let shares = self.shares_of(order);
             shares.credit(&mut self.after_sale.ledger, currency);
@@ -111,7 +97,7 @@ impl Sale {
     pub(crate) fn post_sale(&mut self, order: OrderId, partner: PartnerId, channel: ChannelId) {
         self.adopt_referral(order);
         if let Some(legs) = self.cached_legs(order, (partner, channel)) {
-            debug_assert_eq!(legs, self.shares_of(order).collected_by(partner, self.currency()));
+            debug_assert_eq!(legs, self.shares_of(order).collected_by(partner, self.pricing().currency()));
             self.notify(order, OutboxTopic::Placed);
             let ledger = &mut self.after_sale.ledger;
             if let Some(number) = ledger.post_legs(self.now_ms, Cause::Sale, order, legs) {
@@ -143,11 +129,11 @@ impl Sale {
         let price = self.orders.prices()?.order_price(sold)?;
         let cache = &self.after_sale.share_cache;
         let legs = &cache.find(|cached| cached.matches(price, policy, seller))?.collected;
-        (legs.first()?.currency == self.currency()).then(|| Arc::clone(legs))
+        (legs.first()?.currency == self.pricing().currency()).then(|| Arc::clone(legs))
     }
 
     pub(crate) fn draft(&mut self, account: Account, amount: i64) {
-        let currency = self.currency();
+        let currency = self.pricing().currency();
         self.after_sale.ledger.draft(account, currency, amount);
     }
 
@@ -180,7 +166,7 @@ impl Sale {
         match source {
             FundSource::Partner => self.draft(Account::Partner { partner }, amount.wrapping_neg()),
             FundSource::Voucher { key } => self.credit_voucher(key, amount),
-            FundSource::Share { id } if self.borrowed(source).is_some() => {
+            FundSource::Share { id } if self.extensions.purchases.borrowed(source).is_some() => {
                 self.drop_borrowed(Fund { source, amount });
                 self.send_share_balance(id);
             }
@@ -222,14 +208,14 @@ impl Sale {
             self.draft(account, amount.wrapping_neg());
         }
         (money.goodwill, money.premium) = (goodwill, premium);
-        self.put_money(order, money);
+        self.edit_orders().put_money(order, money);
     }
 
     /// Changes a charge without affecting any ticket, and posts the difference to the ledger.
     pub(crate) fn change_charge(&mut self, order: OrderId, index: usize, change: impl FnOnce(&mut Charge)) {
         self.checks_passed = true;
         self.change_payments_and_draft(order, |payments| payments.update_charge(order, index, change));
-        if self.charge_at(order, index).is_some_and(Charge::is_lost) {
+        if self.order_book().charge_at(order, index).is_some_and(Charge::is_lost) {
             self.after_sale.ledger.draft_loss();
         }
         self.post(Cause::Refund, order);
@@ -241,7 +227,7 @@ impl Sale {
         let Some(within_ms) = self.policy().groups.as_ref().map(|groups| groups.within_ms) else {
             return;
         };
-        if !(self.price_of_order(order)).is_some_and(|priced| self.needs_group(&priced.price)) {
+        if !(self.price_of_order(order)).is_some_and(|priced| self.order_terms().needs_group(&priced.price)) {
             return;
         }
         let last_deadline = self.after_sale.group_deadlines.last();
@@ -266,6 +252,27 @@ impl Sale {
             change(share);
             self.put_season(order, season);
         }
+    }
+}
+
+impl Pricing<'_> {
+    pub(crate) fn currency(self) -> Currency {
+        self.orders.prices().map_or([0; 3], Prices::currency)
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the section in which each ticket of an order was bought.
+    pub(crate) fn sections_of(self, order: OrderId) -> Vec<u16> {
+        let current = || self.sold_seats(order).map(|sold| self.seats().sections_in(&sold.seats));
+        self.bought_sections(order).or_else(current).unwrap_or_default()
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn sections_in(self, places: &SeatRuns) -> Vec<u16> {
+        let primary = self.seating.primary_places(places);
+        self.places_of(&primary).map(|place| place.section).collect()
     }
 }
 

@@ -8,8 +8,8 @@ use onsale_core::orders::Payments;
 use onsale_core::price::ShortString;
 
 use crate::command::service::{CommandResult, check_len, check_texts, success};
-use crate::money::ledger::holders::Holding;
 use crate::money::ledger::{Cause, Custodian};
+use crate::money::ledger::{Ledger, holders::Holding};
 use crate::sale::Sale;
 
 const RECORDS_MAX: usize = 1_000;
@@ -26,8 +26,9 @@ impl Sale {
                 let from_ms = if is_first || new.is_override {
                     0
                 } else if new.from_ms == 0 {
-                    let started = self.all_payments().filter(|it| it.provider == new.provider);
-                    let last_ms = started.map(|it| it.asked_at_ms).chain(self.last_transfer_ms(new)).max();
+                    let started = self.order_book().all_payments().filter(|it| it.provider == new.provider);
+                    let last_ms =
+                        started.map(|it| it.asked_at_ms).chain(self.after_sale.ledger.last_transfer_ms(new)).max();
                     last_ms.unwrap_or(0).saturating_add(1)
                 } else {
                     new.from_ms
@@ -38,7 +39,7 @@ impl Sale {
         if holders != *self.extensions.holders {
             self.checks_passed = true;
             if self.extensions.holders.records.is_empty() {
-                holders.closed_ms = self.closed_until_ms();
+                holders.closed_ms = self.after_sale.header.closed_until_ms();
             }
             self.extensions.holders = Arc::new(holders);
             self.reconcile_holders();
@@ -58,15 +59,6 @@ impl Sale {
     pub fn reconcile_holders(&mut self) {
         self.derive_all();
         self.post(Cause::Transfer, OrderId(0));
-    }
-
-    /// Returns when an operator last recorded a fee or a payout of an account.
-    fn last_transfer_ms(&self, holding: &Holding) -> Option<u64> {
-        let ledger = self.ledger();
-        let is_own = |account| ledger.custodian(account) == Some(Custodian::Provider(holding.provider));
-        let mut transfers = ledger.postings().filter(|it| it.order == OrderId(0));
-        let last = transfers.rfind(|it| it.legs.iter().any(|leg| is_own(leg.account)));
-        last.map(|it| it.at_ms)
     }
 
     /// Forgets the holders of test mode, except those that an operator has named. The ledger must be new.
@@ -90,5 +82,16 @@ impl Sale {
         for posting in Vec::from_iter(transfers.cloned()) {
             ledger.derive_again(holders, &posting);
         }
+    }
+}
+
+impl Ledger {
+    /// Returns when an operator last recorded a fee or a payout of an account.
+    fn last_transfer_ms(&self, holding: &Holding) -> Option<u64> {
+        let ledger = self;
+        let is_own = |account| ledger.custodian(account) == Some(Custodian::Provider(holding.provider));
+        let mut transfers = ledger.postings().filter(|it| it.order == OrderId(0));
+        let last = transfers.rfind(|it| it.legs.iter().any(|leg| is_own(leg.account)));
+        last.map(|it| it.at_ms)
     }
 }

@@ -14,11 +14,11 @@ use crate::sale::after_sale::FundSource;
 impl Sale {
     /// Returns what another event has yet to pay out for an order's refunds.
     pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
-        let returned = self.refunded_total(order);
+        let returned = self.order_book().refunded_total(order);
         if returned == 0 || self.purchase_id(order).is_none() {
             return 0;
         }
-        let (first, shares) = (self.first_order(order), self.extensions.purchases.shares.values());
+        let (first, shares) = (self.order_book().first_order(order), self.extensions.purchases.shares.values());
         sum(shares.filter(|it| it.order == first).map(|it| it.refund_due)).min(returned)
     }
 
@@ -29,7 +29,7 @@ impl Sale {
 
     pub(crate) fn announce_refunds_due(&mut self, source: FundSource) {
         if !self.extensions.purchases.orders.is_empty() {
-            for (_, loan) in self.loans_from(source) {
+            for (_, loan) in self.order_book().loans_from(source) {
                 self.send_refund_due(loan);
             }
         }
@@ -40,7 +40,7 @@ impl Sale {
             FundSource::Payment { order } => {
                 self.payment(order).map(|it| sum(it.charges.iter().map(|charge| loan.owed_by(charge))))
             }
-            source => self.borrowed(source).map(|it| it.refund_due),
+            source => self.extensions.purchases.borrowed(source).map(|it| it.refund_due),
         };
         if let Some(owed) = owed.filter(|_| loan.left < loan.amount) {
             let (id, due) = (loan.id, owed.min(loan.amount.saturating_sub(loan.left)));

@@ -14,6 +14,7 @@ use onsale_core::price::sum;
 
 use crate::money::ledger::{Account, Cause, Posting};
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, Pricing};
 
 /// `Sales` and `Refunds` add up to the five items that follow them. The last four are for information.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,7 +69,7 @@ impl Sale {
                 add(RevenueLine { at_ms: self.date_of(at_ms), currency, item, amount });
             }
         };
-        let currency = self.currency();
+        let currency = self.pricing().currency();
         for number in numbers {
             if let Some(posting) = self.ledger().posting(number) {
                 // A provider's fee stays in the report when it passes to the account's holder.
@@ -80,8 +81,8 @@ impl Sale {
                 });
             }
             if let Some(order) = self.nth_order(number) {
-                self.read_tickets(order, |at_ms, item, amount| add(at_ms, currency, item, amount));
-                self.read_collected(order, |at_ms, item, amount| {
+                self.order_book().read_tickets(order, |at_ms, item, amount| add(at_ms, currency, item, amount));
+                self.order_book().read_collected(order, |at_ms, item, amount| {
                     add(at_ms, currency, item, amount);
                     // `read_posting` counts the partner's net balance as commission, so add the collected money back.
                     add(at_ms, currency, RevenueItem::Commission, amount);
@@ -89,14 +90,18 @@ impl Sale {
             }
         }
     }
+}
 
-    pub(crate) fn discount(&self, order: OrderId) -> i64 {
+impl Pricing<'_> {
+    pub(crate) fn discount(self, order: OrderId) -> i64 {
         let price = self.orders.price_of(order);
         price.map_or(0, |price| sum(price.discounts.iter().map(|it| it.amount)))
     }
+}
 
+impl OrderBook<'_> {
     /// Reports an order's tickets and discounts at the time of its sale, and each returned ticket at its return.
-    fn read_tickets(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
+    fn read_tickets(self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let record = self.after_sale_record(order);
         // The number originally sold is the tickets that the order still has, plus those of every reversal.
         let mut tickets = if self.is_paid(order) {
@@ -112,7 +117,7 @@ impl Sale {
         }
         // `chosen_at_ms` marks an order from an exchange or resale. An imported purchase was sold in another system.
         let is_purchase = record.is_none_or(|record| record.chosen_at_ms.is_none());
-        if is_purchase && self.is_imported(order) && self.exchanged_from(order).is_none() {
+        if is_purchase && self.is_imported(order) && self.purchases.exchanged_from(order).is_none() {
             return;
         }
         let at_ms = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
@@ -120,13 +125,13 @@ impl Sale {
         // An exchanged or resold ticket inherits a discount that is already counted.
         if is_purchase {
             let recorded = self.recorded_money(order).map(|money| money.first_discount);
-            let discount = recorded.unwrap_or_else(|| self.discount(order));
+            let discount = recorded.unwrap_or_else(|| self.pricing().discount(order));
             add(at_ms, RevenueItem::Discounts, discount);
         }
     }
 
     /// Reports each amount that the order's partner collected or refunded, at the time it was posted.
-    pub(crate) fn read_collected(&self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
+    pub(crate) fn read_collected(self, order: OrderId, mut add: impl FnMut(u64, RevenueItem, i64)) {
         let mut movements = self.partner_cash_flows(order);
         // Seats leased to an offline box office are posted as sold, and unsold ones are later deducted from the first
         // movement. Undo that, and report each deduction at its own time.

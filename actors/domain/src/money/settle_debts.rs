@@ -17,6 +17,7 @@ use crate::money::{Creditor, Debt};
 use crate::orders::till::{Method, Purpose, Tender};
 use crate::sale::Sale;
 use crate::sale::after_sale::AfterSaleRecord;
+use crate::sale::parts::Pricing;
 
 impl Sale {
     /// Returns the open debts: those to buyers by order ID, resale profits, then vouchers in the order of their sale.
@@ -37,7 +38,8 @@ impl Sale {
         let resellers = records.into_iter().flatten().filter(|(_, it)| it.profit > 0);
         let profits = resellers.map(move |(id, _)| debt_to(Creditor::Reseller { order: OrderId(id) }));
         let balances = self.owes_vouchers().then(|| after_sale.vouchers.entries());
-        let unspent = balances.into_iter().flatten().filter(|(key, it)| **it > 0 && !self.is_voucher_frozen(*key));
+        let unspent =
+            balances.into_iter().flatten().filter(|(key, it)| **it > 0 && !self.stored_value().is_voucher_frozen(*key));
         let vouchers = unspent.map(|(key, &amount)| {
             let label = self.after_sale.voucher_labels.get(key).cloned().unwrap_or_default();
             Debt {
@@ -54,10 +56,11 @@ impl Sale {
 
     pub fn debt(&self, creditor: Creditor) -> i64 {
         let owed = match creditor {
-            Creditor::Buyer { order } => self.recorded_money(order).map(|money| money.unpaid),
-            Creditor::Voucher { key } => {
-                self.voucher(key).filter(|_| !self.is_voucher_frozen(key)).filter(|_| self.is_event_cancelled())
-            }
+            Creditor::Buyer { order } => self.order_book().recorded_money(order).map(|money| money.unpaid),
+            Creditor::Voucher { key } => self
+                .voucher(key)
+                .filter(|_| !self.stored_value().is_voucher_frozen(key))
+                .filter(|_| self.is_event_cancelled()),
             Creditor::Reseller { order } => self.after_sale_record(order).map(|record| {
                 // A bulk transfer pays profits out without marking their orders as paid, so cap the order's unmarked
                 // profit at the total that is still owed.
@@ -71,16 +74,8 @@ impl Sale {
         !self.after_sale.unpaid.is_empty() || self.owes_vouchers()
     }
 
-    /// Returns the unit of which amounts must be multiples, from the order's price list or else the current one.
     pub fn price_step(&self, order: Option<OrderId>) -> i64 {
-        match order.and_then(|order| self.listed_price_of_order(order)) {
-            Some(priced) => priced.price_list.list.terms.step(),
-            None => self.price_list().map_or(1, |(_, it)| it.list.terms.step()),
-        }
-    }
-
-    pub(crate) fn is_multiple_of_step(&self, order: Option<OrderId>, amount: i64) -> bool {
-        amount.checked_rem(self.price_step(order)).unwrap_or(0) == 0
+        self.pricing().price_step(order)
     }
 
     /// Returns the resale profit that transfers have paid to sellers who are not marked as paid yet.
@@ -109,7 +104,7 @@ impl Sale {
         for &(creditor, amount) in debts {
             let owed = left.entry(creditor).or_insert_with(|| self.debt(creditor));
             // A partial payment must be a multiple of the price list's rounding step.
-            let is_on_step = amount == *owed || self.is_multiple_of_step(creditor.order(), amount);
+            let is_on_step = amount == *owed || self.pricing().is_multiple_of_step(creditor.order(), amount);
             if !(1..=*owed).contains(&amount) || !is_on_step {
                 return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });
             }
@@ -130,7 +125,7 @@ impl Sale {
                     *unassigned = unassigned.saturating_sub(paid).max(0);
                     let mut money = self.money_of(order);
                     money.profit_paid = money.profit_paid.saturating_add(paid);
-                    self.put_money(order, money);
+                    self.edit_orders().put_money(order, money);
                     self.draft(Account::ResaleProfit, unposted);
                     self.draft(Account::Bank, unposted.saturating_neg());
                     self.post(Cause::Transfer, OrderId(0));
@@ -157,5 +152,19 @@ impl Sale {
             }
         }
         success()
+    }
+}
+
+impl Pricing<'_> {
+    /// Returns the unit of which amounts must be multiples, from the order's price list or else the current one.
+    pub(crate) fn price_step(self, order: Option<OrderId>) -> i64 {
+        match order.and_then(|order| self.listed_price_of_order(order)) {
+            Some(priced) => priced.price_list.list.terms.step(),
+            None => self.price_list().map_or(1, |(_, it)| it.list.terms.step()),
+        }
+    }
+
+    pub(crate) fn is_multiple_of_step(self, order: Option<OrderId>, amount: i64) -> bool {
+        amount.checked_rem(self.price_step(order)).unwrap_or(0) == 0
     }
 }

@@ -12,6 +12,7 @@ use crate::money::ledger::{Account, Cause};
 use crate::orders::till::{Purpose, Tender, TillEntry, counter_of};
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     pub fn all_till_entries(&self) -> impl Iterator<Item = &TillEntry> {
@@ -33,12 +34,12 @@ impl Sale {
     ) -> Result<T, Rejection> {
         let before = orders.iter().map(|&order| {
             let owed = self.debt(Creditor::Buyer { order });
-            (order, self.net_collected(order), owed)
+            (order, self.order_book().net_collected(order), owed)
         });
         let before = Vec::from_iter(before);
         let result = work(self)?;
         for (order, collected, owed) in before {
-            let amount = self.net_collected(order).saturating_sub(collected);
+            let amount = self.order_book().net_collected(order).saturating_sub(collected);
             // A negative amount is a refund. If it is deferred, it adds to the debt to the buyer. Otherwise the clerk
             // pays it now, and the debt stays as it was.
             if amount < 0 && tender.defers_refund {
@@ -55,14 +56,10 @@ impl Sale {
         Ok(result)
     }
 
-    fn net_collected(&self, order: OrderId) -> i64 {
-        sum(self.partner_cash_flows(order).into_iter().map(|(_, amount)| amount))
-    }
-
     pub(crate) fn set_unpaid(&mut self, order: OrderId, unpaid: i64) {
         let mut money = self.money_of(order);
         money.unpaid = unpaid;
-        self.put_money(order, money);
+        self.edit_orders().put_money(order, money);
     }
 
     pub(crate) fn add_till_entry(&mut self, tender: &Tender, purpose: Purpose, order: OrderId, amount: i64) {
@@ -92,8 +89,14 @@ impl Sale {
             });
         }
     }
+}
 
-    pub(crate) fn collected_by_other_counters(&self, order: OrderId) -> i64 {
+impl OrderBook<'_> {
+    fn net_collected(self, order: OrderId) -> i64 {
+        sum(self.partner_cash_flows(order).into_iter().map(|(_, amount)| amount))
+    }
+
+    pub(crate) fn collected_by_other_counters(self, order: OrderId) -> i64 {
         self.after_sale_record(order).map_or(0, |record| record.taken_elsewhere)
     }
 }

@@ -7,12 +7,13 @@ use onsale_core::price::sum;
 use crate::money::ledger::{Account, Cause, PostedShares, Posting};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, OrderMoney, Premium};
+use crate::sale::parts::{OrderBook, OrderTerms};
 
 impl Sale {
     /// Corrects `money` from the ledger, because returns under version 2 of the rules did not record what they posted
     /// and retained.
     pub(crate) fn recover_level_2_money(&self, order: OrderId, money: &mut OrderMoney) {
-        if self.has_money_history(order)
+        if self.order_book().has_money_history(order)
             && let Some(posted) = self.posted_in_ledger(order)
         {
             // Any amount that the ledger has beyond the current tickets must have been retained from a return.
@@ -21,26 +22,12 @@ impl Sale {
             if amount == 0 {
                 money.posted = posted;
             } else if amount > 0
-                && let Some(source) = self.sole_source(order, posted.total())
+                && let Some(source) = self.order_terms().sole_source(order, posted.total())
             {
                 money.kept = vec![Fund { source, amount }];
                 money.posted_for_kept = posted.minus(&money.posted);
             }
         }
-    }
-
-    /// Derives the amount paid above face value in a resale. This needs a provider payment, because only that names the
-    /// seller.
-    pub(crate) fn unrecorded_premium(&self, order: OrderId) -> Option<Premium> {
-        let payment = self.payment(order)?;
-        let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
-            return None;
-        };
-        let face_value = self.orders.price_of(order)?.total;
-        let paid = payment.paying_charge()?.money.amount;
-        let amount = paid.saturating_sub(face_value);
-        let (seller, source) = (self.nth_order(ticket.order)?, FundSource::Payment { order });
-        (amount > 0).then_some(Premium { seller, fund: Fund { source, amount } })
     }
 
     /// Adds up an order's sale, referral and returns. The posting of an exchange or a resale mixes two orders and is
@@ -64,16 +51,34 @@ impl Sale {
         let correction = (Account::Partner { partner: record.partner }, sum(collected));
         Some(credits.chain([correction]).collect())
     }
+}
 
+impl OrderBook<'_> {
+    /// Derives the amount paid above face value in a resale. This needs a provider payment, because only that names the
+    /// seller.
+    pub(crate) fn unrecorded_premium(self, order: OrderId) -> Option<Premium> {
+        let payment = self.payment(order)?;
+        let Deal::Resale { ticket, .. } = payment.deal.as_deref()? else {
+            return None;
+        };
+        let face_value = self.orders.price_of(order)?.total;
+        let paid = payment.paying_charge()?.money.amount;
+        let amount = paid.saturating_sub(face_value);
+        let (seller, source) = (self.orders.nth(ticket.order)?, FundSource::Payment { order });
+        (amount > 0).then_some(Premium { seller, fund: Fund { source, amount } })
+    }
+}
+
+impl OrderTerms<'_> {
     /// Returns the source that holds all of `amount` for this order, if no exchange can have used any of it.
-    fn sole_source(&self, order: OrderId, amount: i64) -> Option<FundSource> {
-        let record = self.after_sale_record(order)?;
-        if let Some(payment) = self.payment(order) {
+    fn sole_source(self, order: OrderId, amount: i64) -> Option<FundSource> {
+        let record = self.book.after_sale_record(order)?;
+        if let Some(payment) = self.book.payment(order) {
             // `funded_orders` are those that this one was exchanged for.
             let is_sole = record.funded_orders.is_empty() && !payment.spans_events();
             return (is_sole && payment.refundable() == amount).then_some(FundSource::Payment { order });
         }
         let collected = sum(record.at_partner.iter().map(|(_, amount)| *amount));
-        (self.after_sale_header().tally.exchanged == 0 && collected == amount).then_some(FundSource::Partner)
+        (self.calendar.header.tally.exchanged == 0 && collected == amount).then_some(FundSource::Partner)
     }
 }

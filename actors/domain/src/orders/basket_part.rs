@@ -12,8 +12,9 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use crate::command::Work;
-use crate::protocol::{Status, Transaction};
+use crate::protocol::{Protocol, Status, Transaction};
 use crate::sale::Sale;
+use crate::sale::parts::{Commitments, OrderBook, Seats};
 
 /// A part whose hold has expired, but which a late bank transfer can still buy.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,67 +96,87 @@ impl Basket {
 }
 
 impl Sale {
-    pub(crate) fn late_part(&self, order: OrderId, now_ms: u64) -> Option<&LatePart> {
-        let part = self.extensions.baskets.late.get(&order);
-        part.filter(|it| now_ms < it.until_ms && self.orders.get(order).is_none())
+    pub fn awaited_basket_parts(&self) -> impl Iterator<Item = (OrderId, HoldId)> {
+        self.commitments().awaited_basket_parts()
     }
 
-    pub(crate) fn baskets_pinning(&self, hold: HoldId) -> impl Iterator<Item = &Arc<Basket>> {
-        let prepared = self.has_no_deadline(hold).then(|| self.prepared_baskets());
+    pub fn basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
+        self.commitments().basket(order)
+    }
+
+    pub fn coordinated_basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
+        self.commitments().coordinated_basket(order)
+    }
+}
+
+impl<'a> Commitments<'a> {
+    pub(crate) fn late_part(self, order: OrderId, now_ms: u64) -> Option<&'a LatePart> {
+        let part = self.baskets.late.get(&order);
+        part.filter(|it| now_ms < it.until_ms && self.book.orders.get(order).is_none())
+    }
+
+    pub(crate) fn baskets_pinning(self, hold: HoldId) -> impl Iterator<Item = &'a Arc<Basket>> {
+        let prepared = self.book.seats().has_no_deadline(hold).then(|| self.protocol.prepared_baskets());
         prepared.into_iter().flatten().filter(move |(pinned, _)| *pinned == hold).map(|(_, basket)| basket)
     }
 
-    pub(crate) fn has_no_deadline(&self, hold: HoldId) -> bool {
-        self.hold(hold).is_some_and(|it| it.deadline_ms == PINNED_MS)
+    /// Returns the holds that wait for a bank transfer to another event, each with its future order.
+    pub(crate) fn awaited_basket_parts(self) -> impl Iterator<Item = (OrderId, HoldId)> {
+        self.baskets.waiting.keys().filter_map(move |hold| Some((self.awaited_basket(*hold)?, *hold)))
     }
 
+    pub(crate) fn awaited_basket(self, hold: HoldId) -> Option<OrderId> {
+        let order = *self.baskets.waiting.get(&hold)?;
+        self.book.seating.hold(hold).map(|_| order)
+    }
+
+    /// Returns the basket of an order, a payment or a waiting hold.
+    pub(crate) fn basket(self, order: OrderId) -> Option<&'a Arc<Basket>> {
+        self.basket_record(order).map(|record| &record.basket)
+    }
+
+    /// Returns the basket if this is its first event.
+    pub(crate) fn coordinated_basket(self, order: OrderId) -> Option<&'a Arc<Basket>> {
+        let record = self.basket_record(order)?;
+        (record.own.event == record.basket.first()).then_some(&record.basket)
+    }
+
+    pub(crate) fn basket_record(self, order: OrderId) -> Option<&'a Record> {
+        self.baskets.records.get(&order).filter(|record| self.is_current_record(record))
+    }
+
+    /// A record counts only while something refers to it, so nothing that ends a basket has to remove it.
+    pub(crate) fn is_current_record(self, Record { basket, own, .. }: &Record) -> bool {
+        let is_its_payment = |it: &Payment| it.hold == own.hold && it.spans_events();
+        self.book.has_basket_order(basket, *own)
+            || self.book.payment(basket.order).is_some_and(is_its_payment)
+            || self.awaited_basket(own.hold) == Some(basket.order)
+            || self.baskets_pinning(own.hold).any(|it| it == basket)
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn has_no_deadline(self, hold: HoldId) -> bool {
+        self.seating.hold(hold).is_some_and(|it| it.deadline_ms == PINNED_MS)
+    }
+}
+
+impl Protocol {
     pub(crate) fn prepared_baskets(&self) -> impl Iterator<Item = (HoldId, &Arc<Basket>)> {
         let prepared = self.open_baskets().filter(|(it, _)| it.status == Status::Prepared);
         prepared.filter_map(|(it, basket)| Some((basket.part(it.actor).ok()?.hold, basket)))
     }
 
     pub(crate) fn open_baskets(&self) -> impl Iterator<Item = (&Transaction, &Arc<Basket>)> {
-        self.protocol().open.values().filter_map(|transaction| match &transaction.plan.work {
+        self.open.values().filter_map(|transaction| match &transaction.plan.work {
             Work::Basket(work) => Some((transaction, &work.basket)),
             _ => None,
         })
     }
+}
 
-    /// Returns the holds that wait for a bank transfer to another event, each with its future order.
-    pub fn awaited_basket_parts(&self) -> impl Iterator<Item = (OrderId, HoldId)> {
-        self.extensions.baskets.waiting.keys().filter_map(|hold| Some((self.awaited_basket(*hold)?, *hold)))
-    }
-
-    pub(crate) fn awaited_basket(&self, hold: HoldId) -> Option<OrderId> {
-        let order = *self.extensions.baskets.waiting.get(&hold)?;
-        self.seating.hold(hold).map(|_| order)
-    }
-
-    /// Returns the basket of an order, a payment or a waiting hold.
-    pub fn basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
-        self.basket_record(order).map(|record| &record.basket)
-    }
-
-    /// Returns the basket if this is its first event.
-    pub fn coordinated_basket(&self, order: OrderId) -> Option<&Arc<Basket>> {
-        let record = self.basket_record(order)?;
-        (record.own.event == record.basket.first()).then_some(&record.basket)
-    }
-
-    pub(crate) fn basket_record(&self, order: OrderId) -> Option<&Record> {
-        self.extensions.baskets.records.get(&order).filter(|record| self.is_current_record(record))
-    }
-
-    /// A record counts only while something refers to it, so nothing that ends a basket has to remove it.
-    pub(crate) fn is_current_record(&self, Record { basket, own, .. }: &Record) -> bool {
-        let is_its_payment = |it: &Payment| it.hold == own.hold && it.spans_events();
-        self.has_basket_order(basket, *own)
-            || self.payment(basket.order).is_some_and(is_its_payment)
-            || self.awaited_basket(own.hold) == Some(basket.order)
-            || self.baskets_pinning(own.hold).any(|it| it == basket)
-    }
-
-    pub(crate) fn has_basket_order(&self, basket: &Basket, own: BasketPart) -> bool {
+impl OrderBook<'_> {
+    pub(crate) fn has_basket_order(self, basket: &Basket, own: BasketPart) -> bool {
         self.orders.get(basket.order).is_some_and(|it| (it.hold, it.partner) == (own.hold, basket.partner))
     }
 }

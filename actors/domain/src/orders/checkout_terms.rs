@@ -50,7 +50,7 @@ impl Sale {
     /// Works like `accepted_policy` for the order that a hold would become.
     pub(crate) fn policy_of_hold(&self, hold: HoldId) -> &Arc<Policy> {
         let order = self.orders.payments().and_then(|it| it.awaited_by(hold));
-        let order = order.or_else(|| self.awaited_basket(hold));
+        let order = order.or_else(|| self.commitments().awaited_basket(hold));
         let kept = order.and_then(|order| self.extensions.checkout_terms.get(order));
         kept.unwrap_or_else(|| self.policy())
     }

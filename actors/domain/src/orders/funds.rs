@@ -6,10 +6,29 @@ use onsale_core::orders::{Charge, Payment};
 use crate::orders::purchase::SourceStatus;
 use crate::sale::Sale;
 use crate::sale::after_sale::{AfterSaleRecord, Fund, FundSource, OrderMoney, Reversal};
+use crate::sale::parts::{OrderBook, OrderEditor};
 
 impl Sale {
-    /// Returns the sources and amounts that pay for an order's current tickets.
     pub fn funds(&self, order: OrderId) -> Vec<Fund> {
+        self.order_book().funds(order)
+    }
+
+    pub fn partner_cash_flows(&self, order: OrderId) -> Vec<(u64, i64)> {
+        self.order_book().partner_cash_flows(order)
+    }
+
+    pub(crate) fn change_after_sale_record(&mut self, order: OrderId, change: impl FnOnce(&mut AfterSaleRecord)) {
+        self.edit_orders().change_after_sale_record(order, change)
+    }
+
+    pub fn reversals(&self, order: OrderId) -> &[Reversal] {
+        self.order_book().reversals(order)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns the sources and amounts that pay for an order's current tickets.
+    pub(crate) fn funds(self, order: OrderId) -> Vec<Fund> {
         if let Some(record) = self.after_sale_record(order) {
             return record.funds.clone();
         }
@@ -25,7 +44,7 @@ impl Sale {
     }
 
     /// Returns the time and amount of each sum that the order's partner collected (positive) or must refund (negative).
-    pub fn partner_cash_flows(&self, order: OrderId) -> Vec<(u64, i64)> {
+    pub(crate) fn partner_cash_flows(self, order: OrderId) -> Vec<(u64, i64)> {
         if let Some(record) = self.after_sale_record(order) {
             return record.at_partner.clone();
         }
@@ -34,50 +53,31 @@ impl Sale {
         collected.map(|fund| (at_ms, fund.amount)).collect()
     }
 
-    /// Updates an order's after-sale record, creating it if necessary.
-    pub(crate) fn change_after_sale_record(&mut self, order: OrderId, change: impl FnOnce(&mut AfterSaleRecord)) {
-        if self.after_sale_record(order).is_none() {
-            let record = AfterSaleRecord {
-                funds: self.funds(order),
-                at_partner: self.partner_cash_flows(order),
-                ..AfterSaleRecord::default()
-            };
-            self.after_sale.records.insert(order.0, record);
-        }
-        // Keep the event-wide total of overpaid resale profit in step with this record.
-        let overpaid = &mut self.after_sale.overpaid_profit;
-        self.after_sale.records.update(order.0, |record| {
-            *overpaid = overpaid.wrapping_sub(record.overpaid_profit());
-            change(record);
-            *overpaid = overpaid.wrapping_add(record.overpaid_profit());
-        });
-    }
-
-    pub(crate) fn has_premium_from(&self, order: OrderId, payment: OrderId) -> bool {
+    pub(crate) fn has_premium_from(self, order: OrderId, payment: OrderId) -> bool {
         let premium = self.recorded_money(order).and_then(|money| money.premium);
         premium.is_some_and(|premium| premium.fund.source == FundSource::Payment { order: payment })
     }
 
     /// Returns an order's reversals, oldest first. Refunds from before `Feature::Reversals` have no record.
-    pub fn reversals(&self, order: OrderId) -> &[Reversal] {
+    pub(crate) fn reversals(self, order: OrderId) -> &'a [Reversal] {
         self.recorded_money(order).map_or(&[], |money| &money.reversals)
     }
 
     /// Returns the source of the premium for an order's valid tickets. After a goodwill refund, it may be their only
     /// funding.
-    pub(crate) fn premium_source(&self, order: OrderId) -> Option<FundSource> {
+    pub(crate) fn premium_source(self, order: OrderId) -> Option<FundSource> {
         let Fund { source, amount } = self.recorded_money(order)?.premium?.fund;
         (amount > 0 && self.is_paid(order)).then_some(source)
     }
 
-    pub(crate) fn recorded_money(&self, order: OrderId) -> Option<&OrderMoney> {
+    pub(crate) fn recorded_money(self, order: OrderId) -> Option<&'a OrderMoney> {
         self.after_sale_record(order)?.money.as_deref()
     }
 
     /// Returns the charge behind a fund, if this event has it.
-    pub(crate) fn charge_of(&self, source: FundSource) -> Option<&Charge> {
+    pub(crate) fn charge_of(self, source: FundSource) -> Option<&'a Charge> {
         match source {
-            _ if self.borrowed(source).is_some() => None,
+            _ if self.purchases.borrowed(source).is_some() => None,
             FundSource::Payment { order } | FundSource::Share { id: order } => {
                 self.payment(order).and_then(Payment::paying_charge)
             }
@@ -86,7 +86,29 @@ impl Sale {
     }
 
     /// Returns whether a lost dispute prevents refunds to a source.
-    pub(crate) fn has_lost_dispute(&self, source: FundSource) -> bool {
-        self.charge_of(source).is_some_and(Charge::is_lost) || self.has_share_status(source, SourceStatus::Lost)
+    pub(crate) fn has_lost_dispute(self, source: FundSource) -> bool {
+        self.charge_of(source).is_some_and(Charge::is_lost)
+            || self.purchases.has_share_status(source, SourceStatus::Lost)
+    }
+}
+
+impl OrderEditor<'_> {
+    /// Updates an order's after-sale record, creating it if necessary.
+    pub(crate) fn change_after_sale_record(&mut self, order: OrderId, change: impl FnOnce(&mut AfterSaleRecord)) {
+        if self.order_book().after_sale_record(order).is_none() {
+            let record = AfterSaleRecord {
+                funds: self.order_book().funds(order),
+                at_partner: self.order_book().partner_cash_flows(order),
+                ..AfterSaleRecord::default()
+            };
+            self.records.insert(order.0, record);
+        }
+        // Keep the event-wide total of overpaid resale profit in step with this record.
+        let overpaid = &mut *self.overpaid_profit;
+        self.records.update(order.0, |record| {
+            *overpaid = overpaid.wrapping_sub(record.overpaid_profit());
+            change(record);
+            *overpaid = overpaid.wrapping_add(record.overpaid_profit());
+        });
     }
 }

@@ -5,6 +5,7 @@
 use onsale_core::ticket::TicketNumber;
 
 use crate::sale::Sale;
+use crate::sale::parts::TicketBook;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gift {
@@ -15,10 +16,7 @@ pub struct Gift {
 
 impl Sale {
     pub fn gift(&self, ticket: TicketNumber) -> Option<Gift> {
-        let record = self.ticket_record(ticket)?;
-        let gift = Gift { id: record.recipient.map_or(0, |it| it.saturating_add(1)), is_pending: !record.is_given };
-        // A refunded ticket keeps its recipient, but is no longer marked as given.
-        (record.is_given || gift.id > 0 && self.ticket(ticket).is_ok()).then_some(gift)
+        self.ticket_book().gift(ticket)
     }
 
     /// Deletes the contact of an invitation that is about to end. It may be a stranger's, and must own no later data.
@@ -27,5 +25,14 @@ impl Sale {
             self.checks_passed = true;
             self.vault.remove(gift.id.saturating_sub(1));
         }
+    }
+}
+
+impl TicketBook<'_> {
+    pub(crate) fn gift(self, ticket: TicketNumber) -> Option<Gift> {
+        let record = self.book.ticket_records.get(ticket)?;
+        let gift = Gift { id: record.recipient.map_or(0, |it| it.saturating_add(1)), is_pending: !record.is_given };
+        // A refunded ticket keeps its recipient, but is no longer marked as given.
+        (record.is_given || gift.id > 0 && self.ticket(ticket).is_ok()).then_some(gift)
     }
 }

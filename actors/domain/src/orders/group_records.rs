@@ -6,6 +6,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, OrderTerms};
 
 /// An order's state in group buying.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,21 +41,33 @@ stored!(GroupStage: 1 Waiting, 2 Complete, 3 LetGo);
 stored!(Group: until_ms buyers orders stage);
 
 impl Sale {
-    /// Returns `None` unless the order has a group ticket.
     pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
-        self.after_sale_record(order)?.group_membership.as_deref()
+        self.order_book().group_membership(order)
     }
 
     pub(crate) fn check_not_awaiting_group(&self, order: OrderId) -> Result<(), Rejection> {
+        self.order_book().check_not_awaiting_group(order)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns `None` unless the order has a group ticket.
+    pub(crate) fn group_membership(self, order: OrderId) -> Option<&'a GroupMembership> {
+        self.after_sale_record(order)?.group_membership.as_deref()
+    }
+
+    pub(crate) fn check_not_awaiting_group(self, order: OrderId) -> Result<(), Rejection> {
         match self.group_membership(order).map(|it| it.stage) {
             Some(GroupStage::Waiting) => Err(Rejection::GroupOpen),
             _ => Ok(()),
         }
     }
+}
 
+impl OrderTerms<'_> {
     /// Returns whether an order at this price would have to find a group.
-    pub(crate) fn needs_group(&self, price: &Price) -> bool {
-        let Some((groups, list)) = self.policy().groups.as_ref().zip(self.orders.list_of(price)) else {
+    pub(crate) fn needs_group(self, price: &Price) -> bool {
+        let Some((groups, list)) = self.calendar.policy.groups.as_ref().zip(self.book.orders.list_of(price)) else {
             return false;
         };
         let mut kinds = price.tickets.iter().filter_map(|paid| list.types.get(usize::from(paid.kind)));

@@ -8,6 +8,7 @@ use onsale_core::ids::OrderId;
 use crate::orders::GroupStage;
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
+use crate::sale::parts::{OrderBook, OrderEditor, OrderTerms};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderHistory {
@@ -43,23 +44,29 @@ impl Sale {
         }
         Some(OrderHistory {
             number: self.orders.number_of(order)?.saturating_add(1),
-            ending: self.order_ending(order),
+            ending: self.order_terms().order_ending(order),
             successors,
         })
     }
 
-    fn order_ending(&self, order: OrderId) -> Option<OrderEnding> {
-        if self.is_paid(order) {
+    pub fn is_undone_order(&self, order: OrderId) -> bool {
+        self.order_book().is_undone_order(order)
+    }
+}
+
+impl OrderTerms<'_> {
+    fn order_ending(self, order: OrderId) -> Option<OrderEnding> {
+        if self.book.is_paid(order) {
             return None;
         }
-        if self.is_undone_order(order) {
+        if self.book.is_undone_order(order) {
             return Some(OrderEnding::Voided);
         }
         // An ended order without an after-sale record was simply cancelled, which counts as a refund.
-        let Some(record) = self.after_sale_record(order) else {
+        let Some(record) = self.book.after_sale_record(order) else {
             return Some(OrderEnding::Refunded);
         };
-        let mut reversals = self.reversals(order).iter().enumerate();
+        let mut reversals = self.book.reversals(order).iter().enumerate();
         let (index, last) = reversals.rfind(|(_, reversal)| reversal.tickets > 0)?;
         // The last tickets may have been exchanged within this event, or rebooked for another one.
         let (last_exchange, mut rebookings) = (record.exchanges.last(), record.rebooked.iter());
@@ -73,21 +80,25 @@ impl Sale {
             ReversalReason::Dispute => OrderEnding::ChargedBack,
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
-            ReversalReason::Imposed if self.is_event_cancelled() => OrderEnding::EventCancelled,
+            ReversalReason::Imposed if self.calendar.header.is_event_cancelled() => OrderEnding::EventCancelled,
             ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => OrderEnding::Refunded,
         })
     }
+}
 
+impl OrderEditor<'_> {
     /// Links an order to the new order of an exchange. Call it just after the old tickets were taken back.
     pub(crate) fn record_exchange(&mut self, old: OrderId, new: OrderId) {
-        if self.has(Feature::OrderHistory) {
-            let reversal = self.reversals(old).len().saturating_sub(1) as u32;
+        if Feature::OrderHistory.is_active_at(self.level) {
+            let reversal = self.order_book().reversals(old).len().saturating_sub(1) as u32;
             self.change_after_sale_record(old, |record| record.exchanges.push((reversal, new)));
         }
     }
+}
 
+impl OrderBook<'_> {
     /// Returns whether an order ended because its import was undone. Every other ending records a reversal.
-    pub fn is_undone_order(&self, order: OrderId) -> bool {
+    pub(crate) fn is_undone_order(self, order: OrderId) -> bool {
         self.is_imported(order)
             && !self.is_paid(order)
             && self.recorded_money(order).is_some_and(|it| it.reversals.is_empty())

@@ -3,7 +3,7 @@
 use onsale_core::ids::OrderId;
 use onsale_core::stored;
 
-use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lineage {
@@ -28,23 +28,23 @@ pub struct Lineage {
 
 stored!(Lineage: first notices_ms relatives withheld uncovered retained is_second_hand markdown);
 
-impl Sale {
-    pub(crate) fn lineage(&self, order: OrderId) -> Option<&Lineage> {
+impl<'a> OrderBook<'a> {
+    pub(crate) fn lineage(self, order: OrderId) -> Option<&'a Lineage> {
         self.after_sale_record(order)?.lineage.as_deref()
     }
 
     /// Returns the purchase from which an order descends, or the order itself.
-    pub(crate) fn first_order(&self, order: OrderId) -> OrderId {
+    pub(crate) fn first_order(self, order: OrderId) -> OrderId {
         self.lineage(order).and_then(|lineage| lineage.first).unwrap_or(order)
     }
 
     /// Returns the number of the order whose policy sets the refund terms, or `u32::MAX` for an unknown order.
-    pub(crate) fn terms_number(&self, order: OrderId) -> u32 {
+    pub(crate) fn terms_number(self, order: OrderId) -> u32 {
         self.orders.number_of(self.first_order(order)).or(self.orders.number_of(order)).unwrap_or(u32::MAX)
     }
 
     /// Returns whether the order's discounts came with a resold ticket. Its buyer is never charged for them.
-    pub(crate) fn is_second_hand(&self, order: OrderId) -> bool {
+    pub(crate) fn is_second_hand(self, order: OrderId) -> bool {
         self.lineage(order).is_some_and(|lineage| lineage.is_second_hand)
     }
 }

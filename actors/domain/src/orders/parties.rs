@@ -6,16 +6,24 @@ use onsale_core::ids::{HoldId, OrderId};
 use onsale_core::stored;
 
 use crate::sale::Sale;
+use crate::sale::parts::TicketBook;
 
 impl Sale {
     /// Returns the other paid orders of an order's party, oldest first.
     pub fn party_orders(&self, order: OrderId) -> Vec<OrderId> {
-        self.party_of(order).into_iter().flat_map(|it| &it.orders).copied().filter(|it| *it != order).collect()
+        self.ticket_book()
+            .party_of(order)
+            .into_iter()
+            .flat_map(|it| &it.orders)
+            .copied()
+            .filter(|it| *it != order)
+            .collect()
     }
+}
 
-    pub(crate) fn party_of(&self, order: OrderId) -> Option<&Party> {
-        let links = self.extensions.add_ons.as_ref()?;
-        links.parties.get(links.orders.get(&order)?)
+impl<'a> TicketBook<'a> {
+    pub(crate) fn party_of(self, order: OrderId) -> Option<&'a Party> {
+        self.add_ons?.party_of(order)
     }
 }
 
@@ -41,6 +49,14 @@ stored!(Party: orders holds);
 stored!(AddOnLinks: parties orders holds unsettled);
 
 impl AddOnLinks {
+    pub(crate) fn party_of(&self, order: OrderId) -> Option<&Party> {
+        self.parties.get(self.orders.get(&order)?)
+    }
+
+    pub(crate) fn party_of_hold(&self, hold: HoldId) -> Option<&Party> {
+        self.parties.get(self.holds.get(&hold)?)
+    }
+
     /// Adds an order to a party, unless it is in one. Returns the key of its party.
     pub(crate) fn link_order(&mut self, order: OrderId, key: OrderId) -> OrderId {
         let key = *self.orders.entry(order).or_insert_with(|| {

@@ -13,6 +13,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::event::schedule::Schedule;
 use crate::sale::Sale;
 use crate::sale::after_sale::Reversal;
+use crate::sale::parts::{OrderBook, OrderEditor, OrderTerms};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Update<'a> {
@@ -52,43 +53,75 @@ impl Sale {
         let mut next = cursor;
         let update = if cursor.placed < end.placed {
             next.placed = cursor.placed.saturating_add(1);
-            self.nth_order_of(partner, cursor.placed).map(|order| Update::Order(order, OrderUpdate::Placed))
+            self.order_book()
+                .nth_order_of(partner, cursor.placed)
+                .map(|order| Update::Order(order, OrderUpdate::Placed))
         } else if cursor.changed < end.changed {
             next.changed = cursor.changed.saturating_add(1);
-            self.feed_update_at(partner, cursor.changed)
+            self.order_terms().feed_update_at(partner, cursor.changed)
         } else {
             return None;
         };
         Some((next, update))
     }
 
-    fn nth_order_of(&self, partner: PartnerId, number: u32) -> Option<OrderId> {
-        let order = self.nth_order(number)?;
-        (self.orders.get(order)?.partner == partner).then_some(order)
+    /// Announces the refunds and scans of a reinstated order. Those that the feed already has keep their IDs.
+    pub fn feed_reinstated(&mut self, id: OrderId, places: impl Iterator<Item = u16>) {
+        let Some(order) = self.orders.number_of(id) else {
+            return;
+        };
+        for reversal in 0..self.reversals(id).len() as u32 {
+            self.edit_orders().feed_refund(id, reversal);
+        }
+        for place in places {
+            let ticket = TicketNumber { order, place };
+            let record = self.ticket_record(ticket).cloned().unwrap_or_default();
+            for (scan, gate) in &record.undone {
+                self.edit_orders().feed_scan(FeedTag::ScanUndone, ticket, *scan, gate);
+            }
+            for scan in &record.scans {
+                self.edit_orders().feed_scan(FeedTag::Scan, ticket, scan.id, &scan.gate);
+            }
+        }
     }
 
+    pub fn feed_date_change(&mut self, moves: u32) {
+        if let Some(newest) = self.orders_placed().checked_sub(1) {
+            self.edit_orders().feed_words(FeedTag::DateChange, newest, &[moves]);
+        }
+    }
+}
+
+impl OrderBook<'_> {
+    fn nth_order_of(self, partner: PartnerId, number: u32) -> Option<OrderId> {
+        let order = self.orders.nth(number)?;
+        (self.orders.get(order)?.partner == partner).then_some(order)
+    }
+}
+
+impl<'a> OrderTerms<'a> {
     /// A scan that was undone and a date that has changed again give `None`, because a later update replaces them.
-    fn feed_update_at(&self, partner: PartnerId, at: u32) -> Option<Update<'_>> {
-        let feed = self.orders.feed();
+    fn feed_update_at(self, partner: PartnerId, at: u32) -> Option<Update<'a>> {
+        let feed = self.book.orders.feed();
         let (tag, number) = feed.word(at)?;
         let argument = |offset| feed.word(at.checked_add(offset)?).map(|(_, value)| value);
         let ticket = || {
             let place = u16::try_from(argument(1)?).ok()?;
-            let record = self.ticket_record(TicketNumber { order: number, place })?;
+            let record = self.book.ticket_records.get(TicketNumber { order: number, place })?;
             Some((place, record, argument(2)?))
         };
         let update = match tag {
             FeedTag::Argument => return None,
             FeedTag::DateChange => {
-                let schedule = self.after_sale_header().schedule?;
-                let is_relevant =
-                    argument(1)? == schedule.moves && (0..=number).any(|it| self.nth_order_of(partner, it).is_some());
+                let schedule = self.calendar.header.schedule?;
+                let is_relevant = argument(1)? == schedule.moves
+                    && (0..=number).any(|it| self.book.nth_order_of(partner, it).is_some());
                 return is_relevant.then_some(Update::DateChange(schedule));
             }
             FeedTag::Changed => OrderUpdate::Changed,
             FeedTag::Refund => {
                 let index = argument(1)?;
-                let reversal = self.reversals(self.nth_order(number)?).get(index as usize)?;
+                let reversal = self.book.reversals(self.book.orders.nth(number)?).get(index as usize)?;
                 OrderUpdate::Refund { index, reversal }
             }
             FeedTag::Scan => {
@@ -103,38 +136,14 @@ impl Sale {
                 OrderUpdate::ScanUndone { place, id: *id, gate }
             }
         };
-        Some(Update::Order(self.nth_order_of(partner, number)?, update))
+        Some(Update::Order(self.book.nth_order_of(partner, number)?, update))
     }
+}
 
-    /// Announces the refunds and scans of a reinstated order. Those that the feed already has keep their IDs.
-    pub fn feed_reinstated(&mut self, id: OrderId, places: impl Iterator<Item = u16>) {
-        let Some(order) = self.orders.number_of(id) else {
-            return;
-        };
-        for reversal in 0..self.reversals(id).len() as u32 {
-            self.feed_refund(id, reversal);
-        }
-        for place in places {
-            let ticket = TicketNumber { order, place };
-            let record = self.ticket_record(ticket).cloned().unwrap_or_default();
-            for (scan, gate) in &record.undone {
-                self.feed_scan(FeedTag::ScanUndone, ticket, *scan, gate);
-            }
-            for scan in &record.scans {
-                self.feed_scan(FeedTag::Scan, ticket, scan.id, &scan.gate);
-            }
-        }
-    }
-
+impl OrderEditor<'_> {
     pub(crate) fn feed_refund(&mut self, order: OrderId, reversal: u32) {
         if let Some(number) = self.orders.number_of(order) {
             self.feed_words(FeedTag::Refund, number, &[reversal]);
-        }
-    }
-
-    pub fn feed_date_change(&mut self, moves: u32) {
-        if let Some(newest) = self.orders_placed().checked_sub(1) {
-            self.feed_words(FeedTag::DateChange, newest, &[moves]);
         }
     }
 
@@ -143,7 +152,7 @@ impl Sale {
     }
 
     fn feed_words(&mut self, tag: FeedTag, order: u32, arguments: &[u32]) {
-        if self.has(Feature::PartnerFeed) {
+        if Feature::PartnerFeed.is_active_at(self.level) {
             self.orders.note_word(tag, order);
             for argument in arguments {
                 self.orders.note_word(FeedTag::Argument, *argument);

@@ -7,6 +7,7 @@ use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::ShortString;
 
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, OrderEditor};
 
 /// A request to make to a payment provider. It is safe to repeat, because the provider deduplicates it by its IDs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +81,7 @@ impl Sale {
     }
 
     pub fn payment(&self, order: OrderId) -> Option<&Payment> {
-        self.orders.payments()?.get(order)
+        self.order_book().payment(order)
     }
 
     /// Returns the payment at an index below `payment_slot_count`. Indexes are stable, but differ between replicas.
@@ -94,10 +95,7 @@ impl Sale {
     }
 
     pub(crate) fn mark_order_changed(&mut self, order: OrderId) {
-        // At earlier log levels, snapshots did not include the feed.
-        if self.has(Feature::OrderFeed) {
-            self.orders.note_change(order);
-        }
+        self.edit_orders().mark_order_changed(order)
     }
 
     /// Returns up to `limit` orders that were placed or changed after the cursor. Cursors never expire.
@@ -149,14 +147,12 @@ impl Sale {
         refunds.take(limit).chain(polls.take(limit)).collect()
     }
 
-    /// Returns the payments with a refund that is due or stopped.
     pub fn owing_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.orders.payments().into_iter().flat_map(Payments::owing)
+        self.order_book().owing_payments()
     }
 
-    /// Returns the payments with a refund that needs staff attention, sorted by order.
     pub fn stopped_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.owing_payments().filter(|payment| payment.has_stopped_refund())
+        self.order_book().stopped_payments()
     }
 
     /// Returns the payments with money that matches no order, sorted by order.
@@ -175,26 +171,55 @@ impl Sale {
         })
     }
 
+    pub fn payment_counts(&self) -> PaymentCounts {
+        self.order_book().payment_counts()
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    pub(crate) fn payment(self, order: OrderId) -> Option<&'a Payment> {
+        self.orders.payments()?.get(order)
+    }
+
+    /// Returns the payments with a refund that is due or stopped.
+    pub(crate) fn owing_payments(self) -> impl Iterator<Item = &'a Payment> {
+        self.orders.payments().into_iter().flat_map(Payments::owing)
+    }
+
+    /// Returns the payments with a refund that needs staff attention, sorted by order.
+    pub(crate) fn stopped_payments(self) -> impl Iterator<Item = &'a Payment> {
+        self.owing_payments().filter(|payment| payment.has_stopped_refund())
+    }
+
     /// Counts the orders with a pending refund that does not need staff attention.
-    pub(crate) fn pending_refunds(&self) -> u32 {
+    pub(crate) fn pending_refunds(self) -> u32 {
         let needing_staff = self.stopped_payments().count() as u32;
         self.payment_counts().owing.saturating_sub(needing_staff)
     }
 
-    pub fn payment_counts(&self) -> PaymentCounts {
+    pub(crate) fn payment_counts(self) -> PaymentCounts {
         let counts = self.orders.payments().map_or([0; 3], Payments::counts);
         let [open, owing, unmatched] = counts.map(|count| count as u32);
         PaymentCounts { open, owing, unmatched }
     }
 
-    pub(crate) fn charge_at(&self, order: OrderId, index: usize) -> Option<&Charge> {
+    pub(crate) fn charge_at(self, order: OrderId, index: usize) -> Option<&'a Charge> {
         self.payment(order)?.charges.get(index)
     }
 
     /// Returns an order and the orders that its payment has funded through exchanges.
-    pub(crate) fn orders_funded_by(&self, order: OrderId) -> Vec<OrderId> {
+    pub(crate) fn orders_funded_by(self, order: OrderId) -> Vec<OrderId> {
         let funded_orders = self.after_sale_record(order).into_iter().flat_map(|record| &record.funded_orders);
         [&order].into_iter().chain(funded_orders).copied().collect()
+    }
+}
+
+impl OrderEditor<'_> {
+    pub(crate) fn mark_order_changed(&mut self, order: OrderId) {
+        // At earlier log levels, snapshots did not include the feed.
+        if Feature::OrderFeed.is_active_at(self.level) {
+            self.orders.note_change(order);
+        }
     }
 
     pub(crate) fn change_payment(&mut self, order: OrderId, change: impl FnOnce(&mut Payment)) {

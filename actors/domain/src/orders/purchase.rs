@@ -21,6 +21,7 @@ use crate::orders::till::{Method, Purpose};
 use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::{Commitments, OrderBook};
 
 /// The name of a loan in reports of discrepancies.
 pub const SUBJECT: &str = "shared payment";
@@ -170,6 +171,33 @@ impl Purchases {
     pub fn loans(&self) -> impl Iterator<Item = &Loan> {
         self.orders.values().flat_map(|it| &it.loans)
     }
+
+    pub(crate) fn purchase(&self, order: OrderId) -> Option<&Purchase> {
+        self.orders.get(&order).map(Arc::as_ref)
+    }
+
+    /// Returns the old order and the credit of an exchange from another event. Only such an order has `terms`.
+    pub(crate) fn exchanged_from(&self, order: OrderId) -> Option<(Link, i64)> {
+        let purchase = self.purchase(order).filter(|it| it.terms.is_some())?;
+        Some((purchase.parent?, purchase.credit))
+    }
+
+    /// Returns the money that an order has passed to other events.
+    pub(crate) fn loans_of(&self, order: OrderId) -> &[Loan] {
+        self.purchase(order).map_or(&[], |it| &it.loans)
+    }
+
+    /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
+    pub(crate) fn borrowed(&self, source: FundSource) -> Option<&Share> {
+        match source {
+            FundSource::Share { id } => self.shares.get(&id),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn has_share_status(&self, source: FundSource, status: SourceStatus) -> bool {
+        self.borrowed(source).is_some_and(|it| it.status == status)
+    }
 }
 
 /// The sources of money that are suspended. Gift cards record this in their own entries.
@@ -194,43 +222,24 @@ stored!(OpenDebits: organiser debits is_reversal);
 
 impl Sale {
     pub fn purchase(&self, order: OrderId) -> Option<&Purchase> {
-        self.extensions.purchases.orders.get(&order).map(Arc::as_ref)
+        self.extensions.purchases.purchase(order)
     }
 
-    /// Returns the order of the checkout, if the purchase came to this order from another event.
     pub fn purchase_id(&self, order: OrderId) -> Option<Link> {
-        self.purchase(self.first_order(order))?.id
+        self.order_book().purchase_id(order)
     }
 
-    /// Returns the orders in other events that are directly connected to this one, in either direction.
     pub fn linked_orders(&self, order: OrderId) -> Vec<Link> {
-        // An exchange from before log level 4 has only its decision.
-        let decisions = self.after_sale_record(order).into_iter().flat_map(|it| &it.rebooked);
-        let accepted = decisions.filter(|it| it.reversal.is_some());
-        let mut links = Vec::from_iter(accepted.map(|it| (it.event, it.order)));
-        if let Some(purchase) = self.purchase(order) {
-            links.extend(purchase.parent);
-            links.extend(purchase.children.iter().map(|(child, _)| *child));
-        }
-        // A basket's parts are connected while its payment is awaited too.
-        match self.coordinated_basket(order) {
-            Some(basket) => links.extend(basket.others().map(|part| (part.event, order))),
-            None => links.extend(self.basket(order).map(|basket| (basket.first(), order))),
-        }
-        links.sort_unstable();
-        links.dedup();
-        links
+        self.commitments().linked_orders(order)
     }
 
-    /// Returns the old order and the credit of an exchange from another event. Only such an order has `terms`.
     pub fn exchanged_from(&self, order: OrderId) -> Option<(Link, i64)> {
-        let purchase = self.purchase(order).filter(|it| it.terms.is_some())?;
-        Some((purchase.parent?, purchase.credit))
+        self.extensions.purchases.exchanged_from(order)
     }
 
     /// Returns how the buyer last paid at a counter, for this order or the purchase that it descends from.
     pub fn counter_method(&self, order: OrderId) -> Option<Method> {
-        let first = self.first_order(order);
+        let first = self.order_book().first_order(order);
         let mut entries = self.till_entries(first).chain(self.till_entries(order));
         // Before log level 4, the credit of an exchange was recorded as `Method::Other`.
         let paid =
@@ -240,9 +249,9 @@ impl Sale {
 
     /// Returns the policy whose return terms the buyer accepted.
     pub(crate) fn return_policy(&self, order: OrderId) -> &Arc<Policy> {
-        let purchase = self.purchase(self.first_order(order));
+        let purchase = self.purchase(self.order_book().first_order(order));
         let inherited = purchase.and_then(|it| it.terms.as_ref());
-        inherited.unwrap_or_else(|| self.accepted_policy(self.terms_number(order)))
+        inherited.unwrap_or_else(|| self.accepted_policy(self.order_book().terms_number(order)))
     }
 
     pub(crate) fn purchases_mut(&mut self) -> &mut Purchases {
@@ -254,21 +263,23 @@ impl Sale {
         Arc::make_mut(self.purchases_mut().orders.entry(order).or_default())
     }
 
-    /// Returns the money that an order has passed to other events.
     pub fn loans(&self, order: OrderId) -> &[Loan] {
-        self.purchase(order).map_or(&[], |it| &it.loans)
+        self.extensions.purchases.loans_of(order)
     }
 
-    /// Returns the share behind a fund, if its money is in another event. A season ticket keeps its own record.
-    pub fn borrowed(&self, source: FundSource) -> Option<&Share> {
-        match source {
-            FundSource::Share { id } => self.extensions.purchases.shares.get(&id),
-            _ => None,
-        }
+    pub fn source_kind(&self, source: FundSource) -> SourceKind {
+        self.order_book().source_kind(source)
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the order of the checkout, if the purchase came to this order from another event.
+    pub(crate) fn purchase_id(self, order: OrderId) -> Option<Link> {
+        self.purchases.purchase(self.first_order(order))?.id
     }
 
     /// Returns where a refund of this source ends up.
-    pub fn source_kind(&self, source: FundSource) -> SourceKind {
+    pub(crate) fn source_kind(self, source: FundSource) -> SourceKind {
         match source {
             FundSource::Partner => SourceKind::Seller,
             FundSource::Voucher { .. } => SourceKind::Voucher,
@@ -276,12 +287,30 @@ impl Sale {
                 SourceKind::BankTransfer
             }
             FundSource::Payment { .. } | FundSource::Share { .. } => {
-                self.borrowed(source).map_or(SourceKind::Provider, |it| it.kind)
+                self.purchases.borrowed(source).map_or(SourceKind::Provider, |it| it.kind)
             }
         }
     }
+}
 
-    pub(crate) fn has_share_status(&self, source: FundSource, status: SourceStatus) -> bool {
-        self.borrowed(source).is_some_and(|it| it.status == status)
+impl Commitments<'_> {
+    /// Returns the orders in other events that are directly connected to this one, in either direction.
+    pub(crate) fn linked_orders(self, order: OrderId) -> Vec<Link> {
+        // An exchange from before log level 4 has only its decision.
+        let decisions = self.book.after_sale_record(order).into_iter().flat_map(|it| &it.rebooked);
+        let accepted = decisions.filter(|it| it.reversal.is_some());
+        let mut links = Vec::from_iter(accepted.map(|it| (it.event, it.order)));
+        if let Some(purchase) = self.book.purchases.purchase(order) {
+            links.extend(purchase.parent);
+            links.extend(purchase.children.iter().map(|(child, _)| *child));
+        }
+        // A basket's parts are connected while its payment is awaited too.
+        match self.coordinated_basket(order) {
+            Some(basket) => links.extend(basket.others().map(|part| (part.event, order))),
+            None => links.extend(self.basket(order).map(|basket| (basket.first(), order))),
+        }
+        links.sort_unstable();
+        links.dedup();
+        links
     }
 }

@@ -15,6 +15,7 @@ use onsale_core::rejection::Rejection;
 use super::season_part::{Season, SeasonStatus, Stage};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
+use crate::sale::parts::Commitments;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Seasons {
@@ -80,14 +81,6 @@ impl Sale {
         self.seasons.iter().any(|it| !it.with_step.is_empty())
     }
 
-    pub(crate) fn check_season_capacity(&self) -> Result<(), Rejection> {
-        let rows = self.seasons.as_ref().map_or(0, |it| it.rows.len());
-        if rows >= ROWS_MAX {
-            return Err(Rejection::TooMuchToKeep { max: ROWS_MAX as u32 });
-        }
-        Ok(())
-    }
-
     /// Adds or replaces the record of a season ticket.
     pub(crate) fn put_season(&mut self, order: OrderId, season: Season) {
         self.checks_passed = true;
@@ -133,15 +126,33 @@ impl Sale {
         }
     }
 
-    /// Returns the orders with a step to run, starting after `last` and wrapping around.
     pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        self.seasons.iter().flat_map(move |seasons| {
+        self.commitments().seasons_due(last)
+    }
+
+    pub fn season(&self, order: OrderId) -> Option<&Season> {
+        self.commitments().season(order)
+    }
+}
+
+impl<'a> Commitments<'a> {
+    pub(crate) fn check_season_capacity(self) -> Result<(), Rejection> {
+        let rows = self.seasons.map_or(0, |it| it.rows.len());
+        if rows >= ROWS_MAX {
+            return Err(Rejection::TooMuchToKeep { max: ROWS_MAX as u32 });
+        }
+        Ok(())
+    }
+
+    /// Returns the orders with a step to run, starting after `last` and wrapping around.
+    pub(crate) fn seasons_due(self, last: OrderId) -> impl Iterator<Item = OrderId> {
+        self.seasons.into_iter().flat_map(move |seasons| {
             let later = seasons.with_step.range((Excluded(last), Unbounded));
             later.chain(seasons.with_step.range(..=last)).copied()
         })
     }
 
-    pub fn season(&self, order: OrderId) -> Option<&Season> {
-        self.seasons.as_ref()?.get(order)
+    pub(crate) fn season(self, order: OrderId) -> Option<&'a Season> {
+        self.seasons?.get(order)
     }
 }

@@ -18,6 +18,7 @@ use onsale_core::ticket::{TicketCodes, TicketNumber};
 use onsale_core::waiting_room::permutation::{Key, Permutation};
 
 use crate::sale::Sale;
+use crate::sale::parts::TicketBook;
 use crate::sale::state::SaleState;
 
 /// The number of values of three letters.
@@ -94,11 +95,6 @@ impl Sale {
         if is_kept { 0 } else { generation }
     }
 
-    /// Returns whether new tickets get keyed numbers.
-    pub fn has_keyed_numbers(&self) -> bool {
-        number_secret(self.level(), &self.ticket_codes).is_some()
-    }
-
     /// Lets every ticket keep its number. Call this when the event gains keyed numbers.
     pub(crate) fn keep_public_numbers(&mut self) {
         let generations = self.ticket_codes.generations();
@@ -117,7 +113,7 @@ impl Sale {
                 Arc::make_mut(&mut self.extensions.kept_numbers).insert(ticket, generation);
             }
         }
-        if self.has_keyed_numbers() {
+        if self.ticket_book().has_keyed_numbers() {
             for order in orders {
                 self.reinstate_public_numbers(recorded, *order);
             }
@@ -142,5 +138,12 @@ impl Sale {
                 Arc::make_mut(&mut self.extensions.public_numbers).generations.insert(ticket, count);
             }
         }
+    }
+}
+
+impl TicketBook<'_> {
+    /// Returns whether new tickets get keyed numbers.
+    pub(crate) fn has_keyed_numbers(self) -> bool {
+        number_secret(self.book.level, self.ticket_codes).is_some()
     }
 }

@@ -11,11 +11,13 @@ use onsale_core::order::OrderState;
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 
-use crate::event::sections::SectionStatus;
+use crate::event::sections::{PlanState, SectionStatus};
 use crate::orders::purchase::{SourceKind, SourceStatus};
+use crate::orders::ticket_records::TicketRecords;
 use crate::orders::{TicketIndexKey, TicketRecord};
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::{Commitments, OrderBook, Seats, TicketBook};
 
 /// Selects sections.
 pub(crate) type Filter<'a> = &'a dyn Fn(u16) -> bool;
@@ -33,65 +35,16 @@ impl Sale {
             .is_some_and(|record| self.after_sale.policy_at(record.sold.index()).is_rotating_only_for(record.partner))
     }
 
-    /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not
-    /// ascend.
     pub fn tickets(&self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
-        self.filter_tickets(id, |_| true)
+        self.ticket_book().tickets(id)
     }
 
-    fn filter_tickets(&self, id: OrderId, is_wanted: impl Fn(u16) -> bool) -> Result<Vec<Ticket>, Rejection> {
-        let record = self.orders.get(id).ok_or(Rejection::UnknownOrder)?;
-        if record.state != OrderState::Paid {
-            return Err(Rejection::OrderCancelled);
-        }
-        let sold = self.seating.sold(record.sold).ok_or(Rejection::UnknownOrder)?;
-        let price = self.orders.price_of(id);
-        // The after-sale record lists the returned tickets. Only mutation tests plant the bug of ignoring it.
-        let after_sale = self.after_sale_record(id).filter(|_| !planted(Bug::TicketsRenumbered));
-        let removed = after_sale.map_or(&[][..], |after_sale| &after_sale.gone);
-        // Skip the indexes of returned tickets, so that the others keep their numbers.
-        let moved = self.moved_ticket_numbers(id);
-        let numbers = (0..=u16::MAX)
-            .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
-            .filter(|place| removed.binary_search(place).is_err());
-        let primary = self.seating.primary_places(&sold.seats);
-        let trip = self.seating.trip_of(&sold.seats);
-        // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.
-        // After the first of three is returned, the numbers 1 and 2 are at 0 and 1.
-        let all = numbers.zip(self.places_of(&primary).enumerate());
-        let tickets = all.filter(|(number, _)| is_wanted(*number)).map(|(number, (at, place))| {
-            let number = TicketNumber { order: record.sold.index(), place: number };
-            Ticket {
-                number,
-                order: id,
-                generation: self.ticket_codes.generation(number),
-                kind: price.and_then(|price| price.tickets.get(at)).map(|paid| paid.kind),
-                place,
-                trip: self.seating.trip_in(place.section, trip),
-                last_section: self.seating.last_section(place.section, trip),
-            }
-        });
-        Ok(tickets.collect())
-    }
-
-    /// Returns the ticket with this number, if its order is paid.
     pub fn ticket(&self, number: TicketNumber) -> Result<Ticket, Rejection> {
-        let order = self.orders.nth(number.order);
-        self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
+        self.ticket_book().ticket(number)
     }
 
-    pub(crate) fn ticket_of(&self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
-        match self.filter_tickets(order, |other| other == place)?.pop() {
-            Some(ticket) => Ok(ticket),
-            None if u32::from(place) < self.issued_ticket_count(order) => Err(Rejection::TicketReturned),
-            None => Err(Rejection::UnknownTicket),
-        }
-    }
-
-    /// Returns the number of tickets that an order had when it was placed.
     pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
-        let removed = self.after_sale_record(order).map_or(0, |after_sale| after_sale.gone.len() as u32);
-        self.sold_seats(order).map_or(0, |sold| self.seating.tickets_in(&sold.seats).saturating_add(removed))
+        self.order_book().issued_ticket_count(order)
     }
 
     pub fn ticket_record(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
@@ -109,40 +62,14 @@ impl Sale {
 
     /// Returns whether some of the money that pays for an order is disputed or suspended.
     pub fn is_disputed(&self, order: OrderId) -> bool {
-        self.has_disputed_source(order, |source| self.is_suspended(order, source))
+        self.commitments().has_disputed_source(order, |source| self.is_suspended(order, source))
     }
 
     /// Works like `is_disputed`, but ignores gift cards: a refund to one makes up for what was taken back.
     pub(crate) fn is_refund_disputed(&self, order: OrderId) -> bool {
-        self.has_disputed_source(order, |source| {
+        self.commitments().has_disputed_source(order, |source| {
             self.is_suspended(order, source) && self.source_kind(source) != SourceKind::Voucher
         })
-    }
-
-    fn has_disputed_source(&self, order: OrderId, is_suspended: impl Fn(FundSource) -> bool) -> bool {
-        let is_open = |source| self.has_open_dispute(source) || is_suspended(source);
-        if self.premium_source(order).is_some_and(is_open) {
-            return true;
-        }
-        self.funds(order).iter().any(|fund| {
-            // A lost dispute or a refund cancels a season ticket only after its current two-phase commit has finished.
-            // Until then, the ticket counts as disputed.
-            let is_season = matches!(fund.source, FundSource::Share { .. });
-            is_open(fund.source)
-                || is_season
-                    && (self.has_lost_dispute(fund.source) || self.season(order).is_some_and(|it| it.is_refunded()))
-        })
-    }
-
-    pub(crate) fn has_open_dispute(&self, source: FundSource) -> bool {
-        match (self.charge_of(source), source) {
-            (Some(charge), _) => charge.is_disputed(),
-            (None, FundSource::Share { id: order }) => {
-                self.season(order).is_some_and(|it| it.is_disputed())
-                    || self.has_share_status(source, SourceStatus::Disputed)
-            }
-            (None, _) => false,
-        }
     }
 
     /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
@@ -191,7 +118,7 @@ impl Sale {
     }
 
     pub(crate) fn is_on_resale(&self, ticket: TicketNumber) -> bool {
-        self.ticket_record(ticket).is_some_and(|record| record.offer.is_some())
+        self.after_sale.ticket_records.is_on_resale(ticket)
     }
 
     /// Returns whether a buyer is paying for a ticket on offer.
@@ -216,17 +143,7 @@ impl Sale {
 
     /// Returns whether a ticket's section was cancelled. Such a ticket exists only until its refund.
     pub fn is_section_cancelled(&self, ticket: &Ticket) -> bool {
-        self.has_cancelled_sections && self.is_ticket_in(ticket, &self.cancelled())
-    }
-
-    /// Returns a filter for the cancelled sections.
-    pub(crate) fn cancelled(&self) -> impl Fn(u16) -> bool {
-        |section| self.section_status(section) == SectionStatus::Cancelled
-    }
-
-    pub(crate) fn is_ticket_in(&self, ticket: &Ticket, filter: Filter<'_>) -> bool {
-        filter(ticket.place.section)
-            || ticket.trip.is_some() && self.places_of_ticket(ticket).iter().any(|it| filter(it.section))
+        self.has_cancelled_sections && self.seats().is_ticket_in(ticket, &self.extensions.plan.cancelled())
     }
 
     pub fn ticket_starts_ms(&self, ticket: &Ticket) -> u64 {
@@ -238,5 +155,119 @@ impl Sale {
             }
         }
         self.section_starts_ms(self.deadline_section(section, bought_with.into_iter()))
+    }
+}
+
+impl TicketBook<'_> {
+    /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not
+    /// ascend.
+    pub(crate) fn tickets(self, id: OrderId) -> Result<Vec<Ticket>, Rejection> {
+        self.filter_tickets(id, |_| true)
+    }
+
+    fn filter_tickets(self, id: OrderId, is_wanted: impl Fn(u16) -> bool) -> Result<Vec<Ticket>, Rejection> {
+        let record = self.book.orders.get(id).ok_or(Rejection::UnknownOrder)?;
+        if record.state != OrderState::Paid {
+            return Err(Rejection::OrderCancelled);
+        }
+        let sold = self.book.seating.sold(record.sold).ok_or(Rejection::UnknownOrder)?;
+        let price = self.book.orders.price_of(id);
+        // The after-sale record lists the returned tickets. Only mutation tests plant the bug of ignoring it.
+        let after_sale = self.book.after_sale_record(id).filter(|_| !planted(Bug::TicketsRenumbered));
+        let removed = after_sale.map_or(&[][..], |after_sale| &after_sale.gone);
+        // Skip the indexes of returned tickets, so that the others keep their numbers.
+        let moved = self.book.moved_ticket_numbers(id);
+        let numbers = (0..=u16::MAX)
+            .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
+            .filter(|place| removed.binary_search(place).is_err());
+        let primary = self.book.seating.primary_places(&sold.seats);
+        let trip = self.book.seating.trip_of(&sold.seats);
+        // `number` is a ticket's original index, `at` its index among the remaining tickets, and `place` its seat.
+        // After the first of three is returned, the numbers 1 and 2 are at 0 and 1.
+        let all = numbers.zip(self.book.seats().places_of(&primary).enumerate());
+        let tickets = all.filter(|(number, _)| is_wanted(*number)).map(|(number, (at, place))| {
+            let number = TicketNumber { order: record.sold.index(), place: number };
+            Ticket {
+                number,
+                order: id,
+                generation: self.ticket_codes.generation(number),
+                kind: price.and_then(|price| price.tickets.get(at)).map(|paid| paid.kind),
+                place,
+                trip: self.book.seating.trip_in(place.section, trip),
+                last_section: self.book.seating.last_section(place.section, trip),
+            }
+        });
+        Ok(tickets.collect())
+    }
+
+    /// Returns the ticket with this number, if its order is paid.
+    pub(crate) fn ticket(self, number: TicketNumber) -> Result<Ticket, Rejection> {
+        let order = self.book.orders.nth(number.order);
+        self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
+    }
+
+    pub(crate) fn ticket_of(self, order: OrderId, place: u16) -> Result<Ticket, Rejection> {
+        match self.filter_tickets(order, |other| other == place)?.pop() {
+            Some(ticket) => Ok(ticket),
+            None if u32::from(place) < self.book.issued_ticket_count(order) => Err(Rejection::TicketReturned),
+            None => Err(Rejection::UnknownTicket),
+        }
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the number of tickets that an order had when it was placed.
+    pub(crate) fn issued_ticket_count(self, order: OrderId) -> u32 {
+        let removed = self.after_sale_record(order).map_or(0, |after_sale| after_sale.gone.len() as u32);
+        self.sold_seats(order).map_or(0, |sold| self.seating.tickets_in(&sold.seats).saturating_add(removed))
+    }
+}
+
+impl Commitments<'_> {
+    fn has_disputed_source(self, order: OrderId, is_suspended: impl Fn(FundSource) -> bool) -> bool {
+        let is_open = |source| self.has_open_dispute(source) || is_suspended(source);
+        if self.book.premium_source(order).is_some_and(is_open) {
+            return true;
+        }
+        self.book.funds(order).iter().any(|fund| {
+            // A lost dispute or a refund cancels a season ticket only after its current two-phase commit has finished.
+            // Until then, the ticket counts as disputed.
+            let is_season = matches!(fund.source, FundSource::Share { .. });
+            is_open(fund.source)
+                || is_season
+                    && (self.book.has_lost_dispute(fund.source)
+                        || self.season(order).is_some_and(|it| it.is_refunded()))
+        })
+    }
+
+    pub(crate) fn has_open_dispute(self, source: FundSource) -> bool {
+        match (self.book.charge_of(source), source) {
+            (Some(charge), _) => charge.is_disputed(),
+            (None, FundSource::Share { id: order }) => {
+                self.season(order).is_some_and(|it| it.is_disputed())
+                    || self.book.purchases.has_share_status(source, SourceStatus::Disputed)
+            }
+            (None, _) => false,
+        }
+    }
+}
+
+impl TicketRecords {
+    pub(crate) fn is_on_resale(&self, ticket: TicketNumber) -> bool {
+        self.get(ticket).is_some_and(|record| record.offer.is_some())
+    }
+}
+
+impl PlanState {
+    /// Returns a filter for the cancelled sections.
+    pub(crate) fn cancelled(&self) -> impl Fn(u16) -> bool {
+        |section| self.status(section) == SectionStatus::Cancelled
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn is_ticket_in(self, ticket: &Ticket, filter: Filter<'_>) -> bool {
+        filter(ticket.place.section)
+            || ticket.trip.is_some() && self.places_of_ticket(ticket).iter().any(|it| filter(it.section))
     }
 }

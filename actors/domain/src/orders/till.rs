@@ -8,6 +8,7 @@ use onsale_core::stored;
 
 use crate::sale::Sale;
 use crate::sale::after_sale::Lease;
+use crate::sale::parts::OrderBook;
 
 /// The default partner for clerks who are not assigned to one.
 pub const HOUSE_BOX_OFFICE: PartnerId = PartnerId(60_001);
@@ -72,8 +73,14 @@ impl Sale {
         self.after_sale_record(order).and_then(|record| record.lease.as_ref()).ok_or(Rejection::UnknownOrder)
     }
 
-    /// Returns an order's till entries, oldest first.
     pub fn till_entries(&self, order: OrderId) -> std::slice::Iter<'_, TillEntry> {
+        self.order_book().till_entries(order)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns an order's till entries, oldest first.
+    pub(crate) fn till_entries(self, order: OrderId) -> std::slice::Iter<'a, TillEntry> {
         self.after_sale_record(order).map(|record| record.till.iter()).unwrap_or_default()
     }
 }

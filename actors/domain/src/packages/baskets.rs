@@ -21,6 +21,7 @@ pub use wait::BasketUpdate;
 
 use crate::orders::basket_part::{Basket, BasketPart, LatePart, Record};
 use crate::sale::Sale;
+use crate::sale::parts::StoredValue;
 
 pub const EVENTS_MAX: usize = 10;
 /// Each new record examines this many others, and removes those whose basket is over.
@@ -51,13 +52,13 @@ impl Sale {
         let waiting = self.extensions.baskets.waiting.get(&hold).copied();
         match waiting.or_else(|| self.orders.payments()?.awaited_by(hold)) {
             Some(order) => self.basket(order),
-            None => self.baskets_pinning(hold).next(),
+            None => self.commitments().baskets_pinning(hold).next(),
         }
     }
 
     /// Returns whether an order's confirmation is part of the email of its basket's first event.
     pub fn shares_basket_email(&self, order: OrderId) -> bool {
-        self.basket_record(order).is_some_and(|it| it.shares_email)
+        self.commitments().basket_record(order).is_some_and(|it| it.shares_email)
     }
 
     /// Brings back the records of the orders, payments and holds that a reinstatement has brought back.
@@ -67,9 +68,9 @@ impl Sale {
             let starts_waiting = is_reinstated(order)
                 && recorded.waiting.get(&hold) == Some(&order)
                 && self.seating.hold(hold).is_some()
-                && self.awaited_basket(hold).is_none();
-            let is_sold = is_reinstated(order) && self.has_basket_order(&record.basket, record.own);
-            let is_missing = self.basket(order).is_none() && self.is_current_record(record);
+                && self.commitments().awaited_basket(hold).is_none();
+            let is_sold = is_reinstated(order) && self.order_book().has_basket_order(&record.basket, record.own);
+            let is_missing = self.basket(order).is_none() && self.commitments().is_current_record(record);
             if starts_waiting || is_sold || is_missing {
                 self.remove_basket(order);
                 self.baskets_mut().records.insert(order, record.clone());
@@ -88,7 +89,7 @@ impl Sale {
     pub(crate) fn put_basket(&mut self, basket: &Arc<Basket>, own: BasketPart) -> &mut Record {
         let Baskets { records, swept, .. } = &*self.extensions.baskets;
         let next = records.range((Excluded(OrderId(*swept)), Unbounded)).chain(records).take(SWEPT_PER_RECORD);
-        let next = Vec::from_iter(next.map(|(order, it)| (*order, self.is_current_record(it))));
+        let next = Vec::from_iter(next.map(|(order, it)| (*order, self.commitments().is_current_record(it))));
         for (order, is_current) in next {
             self.baskets_mut().swept = order.0;
             if !is_current {
@@ -119,7 +120,7 @@ impl Sale {
     /// Works like `check_basket_part`, but also after admission has ended.
     fn check_basket_hold(&self, basket: &Basket, own: BasketPart) -> Result<CheckedHold, Rejection> {
         let held = self.seating.check_hold(own.hold, basket.partner)?;
-        if self.awaited_basket(own.hold) != Some(basket.order) {
+        if self.commitments().awaited_basket(own.hold) != Some(basket.order) {
             self.check_unpinned_checkout(own.hold, basket.order, basket.partner)?;
         }
         if self.coordinated_basket(basket.order).is_none_or(|it| **it != *basket) {
@@ -129,19 +130,21 @@ impl Sale {
         if self.season(basket.order).is_some() {
             return Err(Rejection::OrderIdInUse);
         }
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         if basket.is_test != self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
         // A group that fails would cancel only this event's part.
-        self.check_needs_no_group(own.hold)?;
-        self.basket_credit(basket, own)?;
+        self.order_terms().check_needs_no_group(own.hold)?;
+        self.stored_value().basket_credit(basket, own)?;
         Ok(held)
     }
+}
 
+impl StoredValue<'_> {
     /// Returns what a gift card pays for this event's part, which must be the rest of its price.
-    pub(crate) fn basket_credit(&self, basket: &Basket, own: BasketPart) -> Result<i64, Rejection> {
-        let price = self.orders.owed_for(own.hold).ok_or(Rejection::NoPrices)?;
+    pub(crate) fn basket_credit(self, basket: &Basket, own: BasketPart) -> Result<i64, Rejection> {
+        let price = self.book.orders.owed_for(own.hold).ok_or(Rejection::NoPrices)?;
         if price.currency != basket.currency {
             return Err(Rejection::AnotherCurrency);
         }

@@ -25,7 +25,7 @@ impl Sale {
     ) -> CommandResult {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
         let number = self.orders.check_paid(order, partner)?.index();
-        contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
+        contact.map_or(Ok(()), |contact| self.contacts().check_invoice_address(order, contact))?;
         let old_record = self.after_sale_record(order).cloned().unwrap_or_default();
         let has_new_referral = !referral.is_empty() && !old_record.referral.eq_ignore_ascii_case(referral);
         if has_new_referral && !old_record.referral.is_empty() {
@@ -39,15 +39,15 @@ impl Sale {
         self.checks_passed = true;
         // A referral earns commission, which changes how the order's price is divided among the ledger's accounts. Post
         // the difference: from the recorded division if the order has a money history, and otherwise from its price.
-        if has_new_referral && self.has(Feature::Reversals) && self.has_money_history(order) {
+        if has_new_referral && self.has(Feature::Reversals) && self.order_book().has_money_history(order) {
             let mut money = self.money_of(order);
             self.change_after_sale_record(order, |record| record.referral.clone_from(referral));
             let before = core::mem::replace(&mut money.posted, self.earned_shares(order));
             self.draft_debits(&before.minus(&money.posted));
-            self.put_money(order, money);
+            self.edit_orders().put_money(order, money);
             self.post(Cause::Referral, order);
         } else if has_new_referral {
-            let (before, currency) = (self.shares_of(order), self.currency());
+            let (before, currency) = (self.shares_of(order), self.pricing().currency());
             self.change_after_sale_record(order, |record| record.referral.clone_from(referral));
             self.shares_of(order).minus(&before).credit(&mut self.after_sale.ledger, currency);
             self.post(Cause::Referral, order);

@@ -31,9 +31,9 @@ impl Sale {
         let is_over =
             |it: &Payment| it.transfer().is_some() && it.lapsed.is_some() && !it.awaits_statement(self.now_ms);
         if self.payment(order).is_some_and(is_over) {
-            self.change_payment(order, |it| it.lapsed = None);
+            self.edit_orders().change_payment(order, |it| it.lapsed = None);
         }
-        if self.late_part(order, self.now_ms).is_none() {
+        if self.commitments().late_part(order, self.now_ms).is_none() {
             self.on_checkout_forgotten(order);
         }
     }

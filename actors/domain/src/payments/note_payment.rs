@@ -63,12 +63,12 @@ impl Sale {
 
         self.checks_passed = true;
         match note {
-            PaymentNote::Refused { reason } => {
-                self.change_payment(order, |it| it.details.get_or_insert_default().refusal.clone_from(reason))
-            }
+            PaymentNote::Refused { reason } => self
+                .edit_orders()
+                .change_payment(order, |it| it.details.get_or_insert_default().refusal.clone_from(reason)),
             PaymentNote::Pending if !payment.is_pending() => self.note_pending(&payment, changes),
             PaymentNote::Abandoned if payment.stage == Stage::Awaiting && !payment.is_pending() => {
-                self.change_payment(order, |it| it.stage = Stage::Over);
+                self.edit_orders().change_payment(order, |it| it.stage = Stage::Over);
                 self.drop_if_abandoned(order);
             }
             PaymentNote::Pending | PaymentNote::Abandoned => {}
@@ -83,7 +83,7 @@ impl Sale {
                 Some(lapsed) => self.restore_hold(payment, lapsed, changes).is_some(),
                 None => payment.stage == Stage::Awaiting,
             };
-        self.change_payment(payment.order, |it| {
+        self.edit_orders().change_payment(payment.order, |it| {
             it.details.get_or_insert_default().is_pending = true;
             if keeps_seats {
                 (it.stage, it.lapsed) = (Stage::Awaiting, None);

@@ -15,6 +15,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
 
 use crate::event::on_sale::SaleAction;
+use crate::holds::room::spend_pass;
 use crate::sale::Sale;
 
 impl Sale {
@@ -73,14 +74,14 @@ impl Sale {
         let usage = self.seating.limit_usage(&expired.seats);
         let count = usage.tickets;
         self.seating.check_limits(partner, buyer, channel, usage).ok()?;
-        let exact = self.exact_seats(&expired.seats);
+        let exact = self.seats().exact_seats(&expired.seats);
         self.check_pass(&exact.to_request(hold), partner, channel, count).ok()?;
         let held = self.hold_exact_seats(hold.clone(), &expired.seats, None, changes).ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {
             prices.reserve_late(price, hold.id, owner);
         }
-        self.spend_pass(buyer, partner, None, count);
+        spend_pass(self.room.as_deref_mut(), buyer, partner, None, count);
         Some(held)
     }
 }

@@ -11,7 +11,7 @@ impl Sale {
     pub(crate) fn record_receipt(&mut self, order: OrderId, destination: &str, text: &String) -> CommandResult {
         check_texts([text])?;
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
-        self.position_mut(destination)?;
+        self.after_sale.header.position_mut(destination)?;
 
         self.checks_passed = true;
         self.change_after_sale_record(order, |record| {

@@ -19,7 +19,7 @@ impl Sale {
         card: CardKey,
         amount_max: i64,
     ) -> CommandResult {
-        let can_pay = self.check_counter_hold(hold, partner).is_ok()
+        let can_pay = self.contacts().check_counter_hold(hold, partner).is_ok()
             && self.check_unpinned_checkout(hold, order, partner).is_ok()
             && self.orders.check_no_open_payment(hold).is_ok()
             && self.orders.check_new(order).is_ok();
@@ -31,9 +31,9 @@ impl Sale {
             self.release_gift_card(hold, None);
             return success();
         }
-        self.check_not_gift_cards()?;
+        self.stored_value().check_not_gift_cards()?;
         self.check_gift_organiser(organiser)?;
-        let amount = self.gift_card_credit(hold, amount_max);
+        let amount = self.stored_value().gift_card_credit(hold, amount_max);
         if amount <= 0 || order == NO_ORDER {
             return Err(Rejection::UnknownVoucher);
         }
@@ -46,6 +46,6 @@ impl Sale {
     /// Works like `gift_card_credit` for a hold that the partner can check out.
     pub fn quote_gift_card(&self, hold: HoldId, partner: PartnerId, available: i64) -> Result<i64, Rejection> {
         self.check_checkout(self.seating.check_hold(hold, partner)?.hold())?;
-        Ok(self.gift_card_credit(hold, available))
+        Ok(self.stored_value().gift_card_credit(hold, available))
     }
 }

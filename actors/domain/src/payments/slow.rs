@@ -24,6 +24,7 @@ use crate::event::policy::BankTransferPolicy;
 use crate::orders::outbox::{OutboxEntry, OutboxTopic, SlowPaymentStage};
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
+use crate::sale::parts::{Calendar, OrderEditor, OrderTerms};
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
 const RETRY_MS: u64 = 86_400_000;
@@ -38,12 +39,12 @@ impl Sale {
         let last_ms = self.slots().last().map(|slot| slot.starts_ms);
         let starts_ms = last_ms.unwrap_or_else(|| self.section_starts_ms(0));
         let until_ms = now_ms.saturating_add(terms.keep_ms());
-        (until_ms <= self.latest_wait_ms(starts_ms, now_ms)).then_some(terms)
+        (until_ms <= self.calendar().latest_wait_ms(starts_ms, now_ms)).then_some(terms)
     }
 
     /// In every state, and in no particular order.
     pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
-        self.all_payments().filter(|payment| payment.transfer().is_some())
+        self.order_book().all_payments().filter(|payment| payment.transfer().is_some())
     }
 
     /// Returns the account that the buyer of a transfer is shown. In test mode, it is one that no bank accepts.
@@ -98,15 +99,11 @@ impl Sale {
             && self.pending_destinations().next().is_some()
     }
 
-    /// Returns when the money must have arrived: by the start or, for an event that is running, by its end.
-    fn latest_wait_ms(&self, starts_ms: u64, now_ms: u64) -> u64 {
-        if starts_ms > now_ms { starts_ms } else { self.event_ends_ms().unwrap_or(u64::MAX) }
-    }
-
     /// Returns the end of a wait that starts now, if the hold's tickets would still be usable then.
     fn end_of_wait(&self, hold: &Hold, wait_ms: u64) -> Option<u64> {
         let until_ms = self.now_ms.saturating_add(wait_ms);
-        let is_in_time = |section| until_ms <= self.latest_wait_ms(self.section_starts_ms(section), self.now_ms);
+        let is_in_time =
+            |section| until_ms <= self.calendar().latest_wait_ms(self.section_starts_ms(section), self.now_ms);
         let mut runs = hold.seats.as_slice().iter();
         let can_wait = wait_ms > 0
             // A restore rejects a hold whose lifetime does not fit in 32 bits.
@@ -150,7 +147,8 @@ impl Sale {
         };
         let mut details = details(until_ms, Some(transfer));
         details.counts_booking_day = self.has(Feature::BookingDays);
-        details.gift_card = self.reserved_gift_card(hold.id, order).filter(|_| details.counts_booking_day);
+        details.gift_card =
+            self.stored_value().reserved_gift_card(hold.id, order).filter(|_| details.counts_booking_day);
         Ok(Some(details))
     }
 
@@ -165,7 +163,7 @@ impl Sale {
             return;
         };
         let due_ms = details.transfer.as_ref().map(|it| it.due_ms);
-        self.change_payment(order, |payment| payment.details = Some(details));
+        self.edit_orders().change_payment(order, |payment| payment.details = Some(details));
         if let Some((due_ms, terms)) = due_ms.zip(self.policy().bank_transfer.as_ref()) {
             let before_ms = terms.remind_before_ms;
             let remind_at_ms = (before_ms > 0).then_some(due_ms.saturating_sub(before_ms));
@@ -180,7 +178,7 @@ impl Sale {
         let until_ms = payment.keep_until_ms();
         if let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) {
             self.move_deadline(held, until_ms, changes);
-            self.set_wait(order, WaitStage::Running { remind_at_ms });
+            self.edit_orders().set_wait(order, WaitStage::Running { remind_at_ms });
             self.notify_payer(order, SlowPaymentStage::Started);
         }
     }
@@ -195,7 +193,7 @@ impl Sale {
         }
         // No more money can arrive, so the expired hold's seats and price need not be remembered.
         if !payment.is_open && payment.lapsed.is_some() && !payment.awaits_instalment(self.now_ms) {
-            return self.change_payment(order, |payment| payment.lapsed = None);
+            return self.edit_orders().change_payment(order, |payment| payment.lapsed = None);
         }
         // The rest applies only if this report ended the processing without paying the order.
         if !was_processing || payment.is_processing() {
@@ -225,7 +223,7 @@ impl Sale {
             return;
         };
         self.end_long_hold(held, changes);
-        self.change_payment(order, |it| it.stage = Stage::Over);
+        self.edit_orders().change_payment(order, |it| it.stage = Stage::Over);
         self.end_wait(order, None);
     }
 
@@ -245,16 +243,10 @@ impl Sale {
             && self.bank_transfers().any(|it| it.hold == hold.id && it.asked_at_ms >= hold.placed_at_ms)
     }
 
-    /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
-    pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
-        let now_ms = if self.is_event_cancelled() { u64::MAX } else { now_ms };
-        self.orders.payments()?.slow_due(now_ms)
-    }
-
     /// Sends the reminder or ends the wait for up to `max` slow payments that are due.
     pub(crate) fn sweep_slow_payments(&mut self, max: u32, changes: &mut Vec<Change>) {
         for _ in 0..max {
-            let Some(payment) = self.slow_payment_due(self.now_ms) else {
+            let Some(payment) = self.order_terms().slow_payment_due(self.now_ms) else {
                 return;
             };
             let (order, is_processing) = (payment.order, payment.is_processing());
@@ -264,7 +256,7 @@ impl Sale {
                 }
                 self.end_wait(order, Some(SlowPaymentStage::Cancelled));
             } else if is_processing {
-                self.set_wait(order, WaitStage::Running { remind_at_ms: None });
+                self.edit_orders().set_wait(order, WaitStage::Running { remind_at_ms: None });
                 self.notify_payer(order, SlowPaymentStage::Reminder);
             } else {
                 self.end_wait(order, Some(SlowPaymentStage::Lapsed));
@@ -280,15 +272,12 @@ impl Sale {
         if let Some((name, money)) = payment.instalments() {
             self.owe_instalments(order, &name, money);
         }
-        self.set_wait(order, WaitStage::Ended { at_ms: self.now_ms });
+        let at_ms = self.now_ms;
+        self.edit_orders().set_wait(order, WaitStage::Ended { at_ms });
         self.on_payment_wait_changed(order);
         if let Some(stage) = notice {
             self.notify_payer(order, stage);
         }
-    }
-
-    fn set_wait(&mut self, order: OrderId, wait: WaitStage) {
-        self.change_payment(order, |it| it.details.get_or_insert_default().wait = wait);
     }
 
     pub(crate) fn notify_payer(&mut self, order: OrderId, stage: SlowPaymentStage) {
@@ -297,5 +286,26 @@ impl Sale {
             // The order has no number until it is paid, so `u32::MAX` is a placeholder.
             self.after_sale.notify(self.level, self.now_ms, u32::MAX, topic);
         }
+    }
+}
+
+impl Calendar<'_> {
+    /// Returns when the money must have arrived: by the start or, for an event that is running, by its end.
+    fn latest_wait_ms(self, starts_ms: u64, now_ms: u64) -> u64 {
+        if starts_ms > now_ms { starts_ms } else { self.event_ends_ms().unwrap_or(u64::MAX) }
+    }
+}
+
+impl<'a> OrderTerms<'a> {
+    /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
+    pub(crate) fn slow_payment_due(self, now_ms: u64) -> Option<&'a Payment> {
+        let now_ms = if self.calendar.header.is_event_cancelled() { u64::MAX } else { now_ms };
+        self.book.orders.payments()?.slow_due(now_ms)
+    }
+}
+
+impl OrderEditor<'_> {
+    fn set_wait(&mut self, order: OrderId, wait: WaitStage) {
+        self.change_payment(order, |it| it.details.get_or_insert_default().wait = wait);
     }
 }

@@ -25,6 +25,7 @@ pub use period::{Day, Period, Term};
 use crate::event::policy::Policy;
 use crate::sale::Sale;
 use crate::sale::organiser::{Organiser, Query};
+use crate::sale::parts::MemberCards;
 
 /// Identifies a card to other events. It stays the same when the card is replaced.
 pub type CardKey = u64;
@@ -138,7 +139,7 @@ impl Query for ListPlans {
 
 impl Sale {
     pub fn membership_plan(&self) -> Option<&Arc<Plan>> {
-        self.memberships()?.plan.as_ref()
+        self.member_cards().membership_plan()
     }
 
     /// Returns the member classes that the price list names, in lower case.
@@ -176,9 +177,15 @@ impl Sale {
         }
         own.reinstate_claims(recorded);
     }
+}
 
-    pub(crate) fn check_memberships(&self, claim: &mut InvariantReporter<'_>) {
-        let Some(all) = self.memberships() else { return };
+impl<'a> MemberCards<'a> {
+    pub(crate) fn membership_plan(self) -> Option<&'a Arc<Plan>> {
+        self.memberships?.plan.as_ref()
+    }
+
+    pub(crate) fn check_memberships(self, claim: &mut InvariantReporter<'_>) {
+        let Some(all) = self.memberships else { return };
         let mut reversed = ChunkedSet::default();
         all.cards_by_hold.iter().for_each(|(hold, card)| reversed.insert((card, hold)));
         claim(

@@ -19,9 +19,11 @@ use onsale_core::price::sum;
 
 use crate::orders::purchase::SourceStatus;
 use crate::orders::season_part::{Season, SeasonStatus};
+use crate::orders::ticket_records::TicketRecords;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::OrderBook;
 
 /// The most choices of one order's tickets that are priced at once.
 const CHOICES_MAX: usize = 256;
@@ -61,7 +63,7 @@ impl Sale {
         let (mut result, mut seats) = (TicketMatch::None, SeatRuns::default());
         let source = FundSource::Payment { order: payment };
         // A parked payment has no orders yet.
-        if self.parked(payment).is_some() {
+        if self.extensions.purchases.parked(payment).is_some() {
             return (result, seats);
         }
         if let Some(season) = self.season(payment).cloned() {
@@ -71,7 +73,7 @@ impl Sale {
             return self.repeat_shared_return(payment, changes).unwrap_or((result, seats));
         }
         for _ in 0..ROUNDS_MAX {
-            let advance = self.paying_advance(payment);
+            let advance = self.order_book().paying_advance(payment);
             if advance <= 0 {
                 break;
             }
@@ -85,10 +87,6 @@ impl Sale {
         (result, seats)
     }
 
-    fn paying_advance(&self, payment: OrderId) -> i64 {
-        self.payment(payment).and_then(Payment::paying_charge).map_or(0, Charge::advance)
-    }
-
     /// Repeats the return of a whole season ticket, if the advance equals this event's refund under a tier that retains
     /// money. Nothing else gives that amount: staff refund in full, and a buyer cannot return a single date.
     fn repeat_season_return(
@@ -100,7 +98,7 @@ impl Sale {
         if season.is_returned() {
             return Some((TicketMatch::Certain, SeatRuns::default()));
         }
-        let advance = self.paying_advance(order);
+        let advance = self.order_book().paying_advance(order);
         let is_settled = season.standing == SeasonStatus::Sold && season.is_revocable();
         if !is_settled || season.kept.iter().any(|(_, share)| may_be_tickets_of(*share, advance)) {
             return None;
@@ -115,8 +113,8 @@ impl Sale {
 
     /// Repeats a return from a basket or an exchange, if its amount points to one event.
     fn repeat_shared_return(&mut self, payment: OrderId, changes: &mut Vec<Change>) -> Option<(TicketMatch, SeatRuns)> {
-        let advance = self.paying_advance(payment);
-        let mut loans = self.loans_from(FundSource::Payment { order: payment });
+        let advance = self.order_book().paying_advance(payment);
+        let mut loans = self.order_book().loans_from(FundSource::Payment { order: payment });
         loans.retain(|(_, loan)| loan.left >= advance);
         let mut own = self.candidates(payment);
         own.retain(|it| it.amount == advance);
@@ -145,11 +143,12 @@ impl Sale {
 
     fn candidates(&self, payment: OrderId) -> Vec<Candidate> {
         let mut candidates = Vec::new();
-        for id in self.orders_funded_by(payment) {
-            let is_settled = self.check_credited(id).is_ok() && self.check_unpinned_order(id).is_ok();
+        for id in self.order_book().orders_funded_by(payment) {
+            let is_settled = self.after_sale.header.check_credited(id).is_ok()
+                && self.commitments().check_unpinned_order(id).is_ok();
             let Some(all) = self.check_take_back(id, &[]).ok().filter(|_| is_settled) else { continue };
             let times = self.return_times(&all);
-            for choice in self.choices(&all) {
+            for choice in self.after_sale.ticket_records.choices(&all) {
                 let by_staff = (self.check_take_back(id, &choice.places), true);
                 let by_buyer =
                     times.iter().map(|at_ms| (self.check_return(id, &choice.places, all.order.partner, *at_ms), false));
@@ -173,12 +172,26 @@ impl Sale {
         [self.now_ms].into_iter().chain(ended.into_iter().rev().take(ENDED_TIERS_MAX)).collect()
     }
 
+    /// Returns the part of a removal's refund that goes back to one payment.
+    fn refunded_through(&self, payment: OrderId, plan: &Removal) -> i64 {
+        let repaid = self.refunded_funds(plan, 0);
+        sum(repaid.iter().filter(|it| it.source == FundSource::Payment { order: payment }).map(|it| it.amount))
+    }
+}
+
+impl OrderBook<'_> {
+    fn paying_advance(self, payment: OrderId) -> i64 {
+        self.payment(payment).and_then(Payment::paying_charge).map_or(0, Charge::advance)
+    }
+}
+
+impl TicketRecords {
     /// Lists how many tickets of each kind may have been returned. Of equal tickets, it takes the last ones.
     fn choices(&self, all: &Removal) -> Vec<Choice> {
         // The cheapest kind comes first, so that the limit never leaves it out.
         let mut kinds: BTreeMap<_, Vec<u16>> = BTreeMap::new();
         for ticket in all.tickets.iter().rev() {
-            let is_in_use = self.ticket_record(ticket.number).is_some_and(|it| it.is_given || it.has_entered());
+            let is_in_use = self.get(ticket.number).is_some_and(|it| it.is_given || it.has_entered());
             let price = all.prices.get(&ticket.number.place).copied().unwrap_or(0);
             let key = (price == 0, price, ticket.place.section, ticket.kind, is_in_use);
             kinds.entry(key).or_default().push(ticket.number.place);
@@ -205,12 +218,6 @@ impl Sale {
             choices.push(Choice { places: kinds.into_values().flatten().collect(), ..Choice::default() });
         }
         choices
-    }
-
-    /// Returns the part of a removal's refund that goes back to one payment.
-    fn refunded_through(&self, payment: OrderId, plan: &Removal) -> i64 {
-        let repaid = self.refunded_funds(plan, 0);
-        sum(repaid.iter().filter(|it| it.source == FundSource::Payment { order: payment }).map(|it| it.amount))
     }
 }
 

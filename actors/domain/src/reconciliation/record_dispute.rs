@@ -19,6 +19,7 @@ use crate::money::ledger::Cause;
 use crate::orders::purchase::SourceStatus;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     pub(crate) fn record_dispute(
@@ -50,8 +51,8 @@ impl Sale {
         let is_orders_payment = self.orders.get(order).is_some_and(|it| it.payment == name.reference);
         let settles_loss =
             self.has(Feature::DisputeSettlement) && dispute.stage == DisputeStage::Lost && is_orders_payment;
-        let related = self.orders_funded_by(order);
-        let funded = if pays { self.amounts_paid_by(order, &related) } else { Vec::new() };
+        let related = self.order_book().orders_funded_by(order);
+        let funded = if pays { self.order_book().amounts_paid_by(order, &related) } else { Vec::new() };
 
         self.checks_passed = true;
         if dispute.stage == DisputeStage::Open && self.has(Feature::DisputeSequence) {
@@ -62,15 +63,16 @@ impl Sale {
         if settles_loss && pays {
             // Older orders do not store the money retained from returns, such as cancellation fees. It is derived from
             // the charge, so store it before the charge is marked as lost.
-            self.put_money(order, self.money_of(order));
+            let money = self.money_of(order);
+            self.edit_orders().put_money(order, money);
             let mut ids = funded.iter().map(|(id, _)| *id);
-            premium_order = ids.find(|id| self.has_premium_from(*id, order));
+            premium_order = ids.find(|id| self.order_book().has_premium_from(*id, order));
             premium = premium_order.map_or(0, |holder| self.premium(holder));
         }
         // An order can end and keep its premium. A lost charge allows no later refund, so settle that premium too.
         let mut ended_premium = 0;
         if settles_loss && pays && premium_order.is_none() && self.has(Feature::DisputedPremiums) {
-            let holder = related.iter().find(|id| self.has_premium_from(**id, order));
+            let holder = related.iter().find(|id| self.order_book().has_premium_from(**id, order));
             ended_premium = holder.map_or(0, |holder| self.premium(*holder));
         }
         // 2. Replace waiting refunds, and inform the other events that this payment has funded (the borrowers).
@@ -116,7 +118,7 @@ impl Sale {
             }
         }
         if settles_loss && pays {
-            let disputed = self.charge_at(order, index).map_or(0, Charge::disputed);
+            let disputed = self.order_book().charge_at(order, index).map_or(0, Charge::disputed);
             // Example: of 100 disputed, 30 was owed back anyway and 60 paid for tickets, which leaves an excess of 10.
             let excess = disputed.saturating_sub(owed_before).saturating_sub(claimed);
             self.reverse_excess(order, &related, excess.max(0), ended_premium);
@@ -127,7 +129,7 @@ impl Sale {
         }
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
-        if settles_loss && let Some(charge) = self.charge_at(order, index) {
+        if settles_loss && let Some(charge) = self.order_book().charge_at(order, index) {
             // Update the orders' refunded totals, except for the refunds that have come off their payees' already.
             let on_hold = self.season(order).map_or(0, |it| it.dispute.on_hold_for_others);
             let elsewhere = replaced_by_payee.unwrap_or(on_hold.saturating_add(replaced_for_borrowers));
@@ -139,23 +141,11 @@ impl Sale {
         seats
     }
 
-    /// Returns the `related` orders that a payment pays for, each with its amount: 0 if it pays only for a premium.
-    fn amounts_paid_by(&self, payment: OrderId, related: &[OrderId]) -> Vec<(OrderId, i64)> {
-        let funded = related.iter().filter_map(|id| {
-            let source = self.premium_source(*id);
-            let premium = source.map(|source| Fund { source, amount: 0 });
-            let mut funds = self.funds(*id).into_iter().chain(premium);
-            let fund = funds.find(|fund| fund.source == FundSource::Payment { order: payment })?;
-            Some((*id, fund.amount))
-        });
-        funded.collect()
-    }
-
     /// Reverses the part of a lost dispute that exceeds the tickets: first a resale premium, then retained money.
     /// `ended_premium` is reversed in addition.
     fn reverse_excess(&mut self, payment: OrderId, related: &[OrderId], mut excess: i64, ended_premium: i64) {
         for &order in related {
-            let has_premium = self.has_premium_from(order, payment);
+            let has_premium = self.order_book().has_premium_from(order, payment);
             if has_premium {
                 excess = excess.saturating_add(ended_premium);
             }
@@ -197,5 +187,19 @@ impl Sale {
                 });
             }
         }
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the `related` orders that a payment pays for, each with its amount: 0 if it pays only for a premium.
+    fn amounts_paid_by(self, payment: OrderId, related: &[OrderId]) -> Vec<(OrderId, i64)> {
+        let funded = related.iter().filter_map(|id| {
+            let source = self.premium_source(*id);
+            let premium = source.map(|source| Fund { source, amount: 0 });
+            let mut funds = self.funds(*id).into_iter().chain(premium);
+            let fund = funds.find(|fund| fund.source == FundSource::Payment { order: payment })?;
+            Some((*id, fund.amount))
+        });
+        funded.collect()
     }
 }

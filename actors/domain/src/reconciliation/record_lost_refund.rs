@@ -44,7 +44,7 @@ impl Sale {
         });
         self.announce_payment_change(order);
 
-        let paying = self.charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
+        let paying = self.order_book().charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
         let refundable = self.payment(order).map_or(0, Payment::refundable);
         let is_partial = paying.is_some_and(|it| (1..refundable).contains(&it.advance()));
         let (tickets, returned) = if is_partial {

@@ -7,6 +7,7 @@ use onsale_core::rejection::Rejection;
 
 use crate::administration::import::{ABORT_AFTER_MS, CHECK_AFTER_MS, Import, Step};
 use crate::sale::Sale;
+use crate::sale::after_sale::AfterSaleHeader;
 
 impl Import {
     /// Returns what the event's leader has to do. `Check` goes to the home, and any other step to the event itself.
@@ -27,11 +28,13 @@ impl Sale {
         if self.is_staging(id) {
             self.change_import(|import| import.is_committed = Some(is_committed));
         }
-        if is_committed { self.check_import_committed(id) } else { Ok(()) }
+        if is_committed { self.after_sale.header.check_import_committed(id) } else { Ok(()) }
     }
+}
 
+impl AfterSaleHeader {
     pub(crate) fn check_import_committed(&self, id: u128) -> Result<(), Rejection> {
-        let imports = &self.after_sale_header().imports;
+        let imports = &self.imports;
         if imports.undecided(id).is_some() {
             Err(Rejection::ImportUnderWay)
         } else if imports.decision(id) == Some(true) {

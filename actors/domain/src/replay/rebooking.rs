@@ -16,6 +16,7 @@ use crate::exchanges::{Rebooking, TradeIn};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::till::{Method, Purpose, Tender};
 use crate::sale::Sale;
+use crate::sale::after_sale::AfterSaleHeader;
 
 /// The most unfinished exchanges into one event.
 const PENDING_MAX: usize = 100;
@@ -26,14 +27,6 @@ fn on_account(tender: &Tender) -> Tender {
 }
 
 impl Sale {
-    /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
-    pub(crate) fn check_credited(&self, order: OrderId) -> Result<(), Rejection> {
-        if self.after_sale_header().rebookings.iter().any(|it| it.trade_in.new_order == order) {
-            return Err(Rejection::PaymentOpen);
-        }
-        Ok(())
-    }
-
     pub(crate) fn begin_rebooking(
         &mut self,
         partner: PartnerId,
@@ -92,7 +85,7 @@ impl Sale {
         let (order, amount, now_ms) = (cmd.order, cmd.credit.saturating_neg(), self.now_ms);
         let old = self.check_quoted_trade_in(cmd, now_ms)?;
         // These steps cannot pass a share on, and only a repeat from before the upgrade still uses them.
-        if self.funds(order).iter().any(|it| self.borrowed(it.source).is_some()) {
+        if self.funds(order).iter().any(|it| self.extensions.purchases.borrowed(it.source).is_some()) {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
 
@@ -138,5 +131,15 @@ impl Sale {
             self.add_till_entry(&entry.tender, Purpose::Void, order, entry.amount.saturating_neg());
         }
         Ok(seats.unwrap_or_default())
+    }
+}
+
+impl AfterSaleHeader {
+    /// Refuses the new order of an unfinished exchange. The old event may still deny the credit that pays for it.
+    pub(crate) fn check_credited(&self, order: OrderId) -> Result<(), Rejection> {
+        if self.rebookings.iter().any(|it| it.trade_in.new_order == order) {
+            return Err(Rejection::PaymentOpen);
+        }
+        Ok(())
     }
 }

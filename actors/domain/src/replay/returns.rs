@@ -17,6 +17,7 @@ use crate::orders::outbox::OutboxTopic;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     /// Debits the shares of the order's price in proportion to the refund, regardless of what was originally posted.
@@ -45,7 +46,7 @@ impl Sale {
             record.funds = funds;
             record.returned = record.returned.saturating_add(amount);
         });
-        let currency = self.currency();
+        let currency = self.pricing().currency();
         removal.shares.debit(&mut self.after_sale.ledger, currency, removal.ticket_refund, removal.fee_refund);
         let seats = self.vacate(removal, changes);
         for fund in repaid {
@@ -65,10 +66,12 @@ impl Sale {
         let remaining = remaining_price.and_then(|rest| self.shares(order, rest, sections));
         self.shares_of(order).minus(&remaining.unwrap_or_default())
     }
+}
 
+impl OrderBook<'_> {
     /// Returns whether any ticket was returned at log level 2. Later levels record a reversal for each return, so this
     /// is the case if the order has lost more tickets than its reversals account for.
-    pub(crate) fn lost_tickets_at_level_2(&self, order: OrderId) -> bool {
+    pub(crate) fn lost_tickets_at_level_2(self, order: OrderId) -> bool {
         self.after_sale_record(order).is_some_and(|record| {
             let removed_tickets =
                 if self.is_paid(order) { record.gone.len() as u32 } else { self.issued_ticket_count(order) };

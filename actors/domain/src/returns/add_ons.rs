@@ -13,38 +13,15 @@ use crate::holds::add_ons::sections;
 use crate::orders::parties::{AddOnLinks, Party};
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
+use crate::sale::parts::TicketBook;
 
 impl Sale {
-    /// Checks that a party's add-ons still have tickets if the `new` places replace the `old` tickets.
-    pub(crate) fn check_party_after(&self, old: &Removal, new: Option<&SeatRuns>) -> Result<(), Rejection> {
-        let Some(party) = self.party_of(old.order.id) else {
-            return Ok(());
-        };
-        let mut tickets = self.tickets_of_all(&party.orders);
-        tickets.retain(|it| it.order != old.order.id);
-        tickets.extend(&old.remaining);
-        let mut all = sections(&tickets);
-        if let Some(new) = new {
-            all.extend(self.sections_in(new));
-        }
-        let lacking = self.seating.add_on_balances(&all).into_iter().find(|(_, balance)| *balance < 0);
-        lacking.map_or(Ok(()), |(section, _)| Err(Rejection::AdditionAlone { section }))
-    }
-
-    /// Works like `check_party_after` for an exchange into a hold, which may not rely on another party's tickets.
-    pub(crate) fn check_party_with_hold(&self, old: &Removal, hold: &Hold) -> Result<(), Rejection> {
-        if self.party_of_hold(hold.id) != self.party_of(old.order.id) {
-            self.seating.check_valid_combination(&hold.seats)?;
-        }
-        self.check_party_after(old, Some(&hold.seats))
-    }
-
     /// Updates the parties from the changes since `first_change`, and ends the add-ons that have lost their tickets.
     #[cold]
     pub(crate) fn settle_add_ons(&mut self, first_change: usize, changes: &mut Vec<Change>) {
         self.checks_passed = true;
-        for change in changes.iter().skip(first_change) {
-            self.update_parties(change.fact);
+        if let Some(links) = &mut self.extensions.add_ons {
+            changes.iter().skip(first_change).for_each(|change| links.update_parties(change.fact));
         }
         let links = self.extensions.add_ons.iter();
         for key in Vec::from_iter(links.flat_map(|it| it.unsettled.iter().copied())) {
@@ -59,34 +36,14 @@ impl Sale {
         self.extensions.add_ons.take_if(|it| it.parties.is_empty());
     }
 
-    fn update_parties(&mut self, fact: Fact) {
-        match fact {
-            Fact::OrderPlaced { order, hold, .. } if self.is_linked_hold(hold) => {
-                let links = self.add_on_links();
-                if let Some(key) = links.holds.get(&hold).copied() {
-                    links.link_order(order, key);
-                }
-                links.unlink_hold(hold);
-            }
-            Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. } if self.is_linked_hold(hold) => {
-                self.add_on_links().unlink_hold(hold);
-            }
-            Fact::OrderShrunk { order, .. } | Fact::OrderCancelled { order } if self.is_linked_order(order) => {
-                let links = self.add_on_links();
-                links.unsettled.extend(links.orders.get(&order));
-            }
-            _ => {}
-        }
-    }
-
     /// Refunds the unused orphans, and voids the used ones.
     fn end_orphans(&mut self, party: &Party, changes: &mut Vec<Change>) -> Result<(), Rejection> {
-        let orphans = self.surplus_add_ons(party);
+        let orphans = self.ticket_book().surplus_add_ons(party);
         for (is_used, order) in BTreeSet::from_iter(orphans.iter().map(|(is_used, it)| (*is_used, it.order))) {
             let own = orphans.iter().filter(|(used, ticket)| *used == is_used && ticket.order == order);
             let places = Vec::from_iter(own.map(|(_, it)| it.number.place));
-            self.check_unpinned_order(order)?;
-            self.check_credited(order)?;
+            self.commitments().check_unpinned_order(order)?;
+            self.after_sale.header.check_credited(order)?;
             if is_used {
                 self.void_tickets(order, &places, changes)?;
             } else {
@@ -99,9 +56,7 @@ impl Sale {
 
     /// Marks every party for checking, after orders have changed without a fact for each.
     pub(crate) fn recheck_add_ons(&mut self) {
-        if let Some(links) = self.extensions.add_ons.as_mut().map(Arc::make_mut) {
-            links.unsettled.extend(links.parties.keys());
-        }
+        self.extensions.add_ons.iter_mut().map(Arc::make_mut).for_each(AddOnLinks::unsettle_all);
     }
 
     /// Links reinstated orders and holds again. The next command ends the add-ons whose tickets are gone.
@@ -111,7 +66,7 @@ impl Sale {
             let mut party = party.clone();
             party.orders.retain(|it| self.orders.get(*it).is_some());
             party.holds.retain(|it| self.seating.hold(*it).is_some());
-            let linked = party.orders.iter().find(|it| self.is_linked_order(**it));
+            let linked = party.orders.iter().find(|it| self.ticket_book().is_linked_order(**it));
             let Some(first) = linked.or(party.orders.first()).copied() else {
                 continue;
             };
@@ -124,5 +79,57 @@ impl Sale {
                 links.link_hold(hold, key);
             }
         }
+    }
+}
+
+impl TicketBook<'_> {
+    /// Checks that a party's add-ons still have tickets if the `new` places replace the `old` tickets.
+    pub(crate) fn check_party_after(self, old: &Removal, new: Option<&SeatRuns>) -> Result<(), Rejection> {
+        let Some(party) = self.party_of(old.order.id) else {
+            return Ok(());
+        };
+        let mut tickets = self.tickets_of_all(&party.orders);
+        tickets.retain(|it| it.order != old.order.id);
+        tickets.extend(&old.remaining);
+        let mut all = sections(&tickets);
+        if let Some(new) = new {
+            all.extend(self.book.seats().sections_in(new));
+        }
+        let lacking = self.book.seating.add_on_balances(&all).into_iter().find(|(_, balance)| *balance < 0);
+        lacking.map_or(Ok(()), |(section, _)| Err(Rejection::AdditionAlone { section }))
+    }
+
+    /// Works like `check_party_after` for an exchange into a hold, which may not rely on another party's tickets.
+    pub(crate) fn check_party_with_hold(self, old: &Removal, hold: &Hold) -> Result<(), Rejection> {
+        if self.party_of_hold(hold.id) != self.party_of(old.order.id) {
+            self.book.seating.check_valid_combination(&hold.seats)?;
+        }
+        self.check_party_after(old, Some(&hold.seats))
+    }
+}
+
+impl AddOnLinks {
+    fn update_parties(self: &mut Arc<Self>, fact: Fact) {
+        match fact {
+            Fact::OrderPlaced { order, hold, .. } if self.party_of_hold(hold).is_some() => {
+                let links = Arc::make_mut(self);
+                if let Some(key) = links.holds.get(&hold).copied() {
+                    links.link_order(order, key);
+                }
+                links.unlink_hold(hold);
+            }
+            Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. } if self.party_of_hold(hold).is_some() => {
+                Arc::make_mut(self).unlink_hold(hold);
+            }
+            Fact::OrderShrunk { order, .. } | Fact::OrderCancelled { order } if self.party_of(order).is_some() => {
+                let links = Arc::make_mut(self);
+                links.unsettled.extend(links.orders.get(&order));
+            }
+            _ => {}
+        }
+    }
+
+    fn unsettle_all(&mut self) {
+        self.unsettled.extend(self.parties.keys());
     }
 }

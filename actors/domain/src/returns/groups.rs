@@ -13,6 +13,7 @@ use onsale_core::rejection::Rejection;
 
 use crate::orders::{Group, GroupStage};
 use crate::sale::Sale;
+use crate::sale::parts::{OrderEditor, OrderTerms};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BuyingGroupView {
@@ -73,7 +74,7 @@ impl Sale {
             // A deadline that refunds nobody still counts as 1, so that the loop stays bounded.
             handled = handled.saturating_add(to_refund.len().max(1) as u32);
             for order in to_refund {
-                if self.end_group_wait(order, GroupStage::LetGo)
+                if self.edit_orders().end_group_wait(order, GroupStage::LetGo)
                     && let Ok(plan) = self.check_full_removal(order)
                 {
                     self.refund(plan, changes);
@@ -81,10 +82,12 @@ impl Sale {
             }
         }
     }
+}
 
+impl OrderEditor<'_> {
     /// Ends an order's wait. Returns whether it was waiting.
     pub(crate) fn end_group_wait(&mut self, order: OrderId, stage: GroupStage) -> bool {
-        let is_waiting = self.check_not_awaiting_group(order).is_err();
+        let is_waiting = self.order_book().check_not_awaiting_group(order).is_err();
         if is_waiting {
             self.change_after_sale_record(order, |record| {
                 record.group_membership.iter_mut().for_each(|it| it.stage = stage);
@@ -92,9 +95,11 @@ impl Sale {
         }
         is_waiting
     }
+}
 
-    pub(crate) fn check_needs_no_group(&self, hold: HoldId) -> Result<(), Rejection> {
-        let needs_group = self.price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price));
+impl OrderTerms<'_> {
+    pub(crate) fn check_needs_no_group(self, hold: HoldId) -> Result<(), Rejection> {
+        let needs_group = self.book.pricing().price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price));
         if needs_group { Err(Rejection::GroupOpen) } else { Ok(()) }
     }
 }

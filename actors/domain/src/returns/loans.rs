@@ -124,7 +124,7 @@ impl Sale {
     }
 
     pub(crate) fn announce_source(&mut self, source: FundSource, status: SourceStatus) {
-        for (order, mut loan) in self.loans_from(source) {
+        for (order, mut loan) in self.order_book().loans_from(source) {
             if loan.claim.status < status {
                 loan.claim.status = status;
                 if status.has_ended() {
@@ -139,7 +139,7 @@ impl Sale {
     /// Asks the borrowers of a source for `total`, including what they were asked for before. Returns whether any money
     /// has yet to come back.
     pub(crate) fn reclaim(&mut self, source: FundSource, total: i64) -> bool {
-        let loans = self.loans_from(source);
+        let loans = self.order_book().loans_from(source);
         let mut claimed = sum(loans.iter().map(|(_, loan)| loan.claimed()));
         for (order, mut loan) in loans {
             let unclaimed = loan.left.min(loan.claim.limit);
@@ -168,7 +168,7 @@ impl Sale {
             return 0;
         }
         let mut amount = self.clear_loans(source);
-        if let Some(parked) = self.parked(payment) {
+        if let Some(parked) = self.extensions.purchases.parked(payment) {
             self.purchase_mut(payment).parked = Some(0);
             amount = amount.saturating_add(parked);
         }
@@ -181,7 +181,7 @@ impl Sale {
     /// Sets the loans of a source to 0, and returns their previous total.
     pub(crate) fn clear_loans(&mut self, source: FundSource) -> i64 {
         let total = self.lent(source);
-        for (order, loan) in self.loans_from(source) {
+        for (order, loan) in self.order_book().loans_from(source) {
             self.put_loan(order, Loan { left: 0, ..loan });
         }
         total
@@ -189,7 +189,7 @@ impl Sale {
 
     /// Asks the old event to refund the exchange fees of an order, because its new event is cancelled.
     pub(crate) fn reclaim_exchange_fees(&mut self, order: OrderId) {
-        let child = self.first_order(order);
+        let child = self.order_book().first_order(order);
         if let Some(((event, order), _)) = self.exchanged_from(child) {
             self.send(event, Message::RefundExchangeFee { order, child });
         }

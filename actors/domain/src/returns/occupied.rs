@@ -19,7 +19,7 @@ impl Sale {
         if inside.is_empty() || self.is_event_cancelled() {
             return SeatRuns::default();
         }
-        self.places_of_tickets(&inside)
+        self.seats().places_of_tickets(&inside)
     }
 
     /// Takes newly released places off sale. Standing places cannot be blocked, so they are counted as sold instead.

@@ -17,6 +17,7 @@ use crate::orders::purchase::SourceStatus;
 use crate::orders::season_part::{Season, SeasonStatus};
 use crate::sale::Sale;
 use crate::sale::after_sale::{FundSource, ReversalReason};
+use crate::sale::parts::OrderBook;
 
 /// The most outside refunds, manual refunds or retries of one charge.
 pub(crate) const ENTRIES_MAX: usize = 256;
@@ -62,14 +63,14 @@ impl Sale {
     }
 
     pub(crate) fn assign_advance(&mut self, order: OrderId, index: usize, changes: &mut Vec<Change>) -> CommandResult {
-        let advance = |sale: &Sale| sale.charge_at(order, index).map_or(0, Charge::advance);
+        let advance = |sale: &Sale| sale.order_book().charge_at(order, index).map_or(0, Charge::advance);
         if advance(self) == 0 {
             return success();
         }
         let now_ms = self.now_ms;
         // First offset the owed refunds that the advance clearly replaces.
         self.change_charge(order, index, |charge| charge.offset_owed(now_ms));
-        let charge = self.charge_at(order, index);
+        let charge = self.order_book().charge_at(order, index);
         // Only a charge that pays for the order, unlike an unmatched one, can affect its tickets.
         let pays = charge.is_some_and(|it| it.disposition == ChargeDisposition::Pays);
         let refundable = self.payment(order).filter(|_| pays).map_or(0, Payment::refundable);
@@ -83,15 +84,15 @@ impl Sale {
                     return success();
                 }
                 seats = self.on_season_refunded_outside(order, season, changes)?;
-            } else if self.parked(order).is_some() {
+            } else if self.extensions.purchases.parked(order).is_some() {
                 return success();
             } else {
                 let source = FundSource::Payment { order };
-                if amount >= refundable && !self.is_waived_surcharge(order, index) {
+                if amount >= refundable && !self.order_book().is_waived_surcharge(order, index) {
                     self.announce_source(source, SourceStatus::Refunded);
                     seats = self.end_refunded_orders(order, changes);
                 }
-                for id in self.orders_funded_by(order) {
+                for id in self.order_book().orders_funded_by(order) {
                     self.refund_from(id, source, advance(self));
                 }
                 // The advance waits to offset the refunds of the orders in other events.
@@ -122,21 +123,12 @@ impl Sale {
         }
     }
 
-    /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
-    fn is_waived_surcharge(&self, order: OrderId, index: usize) -> bool {
-        let mut refunds = self.charge_at(order, index).into_iter().flat_map(|it| &it.outside_refunds().refunds);
-        let is_credit =
-            |source| source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. });
-        self.funds(order).iter().any(|fund| is_credit(fund.source))
-            && refunds.all(|(_, it)| it.kind != OutsideKind::Reversal)
-    }
-
     /// Cancels all orders that a payment has funded, and returns the seats of the last one.
     fn end_refunded_orders(&mut self, payment: OrderId, changes: &mut Vec<Change>) -> SeatRuns {
         let mut seats = SeatRuns::default();
-        for order in self.orders_funded_by(payment) {
+        for order in self.order_book().orders_funded_by(payment) {
             if let Ok(plan) = self.check_full_removal(order) {
-                seats = self.refund(self.with_released(self.with_premium(plan)), changes);
+                seats = self.refund(self.with_released(self.order_book().with_premium(plan)), changes);
             }
         }
         seats
@@ -152,7 +144,8 @@ impl Sale {
         // amount paid above face value in a resale.
         let left = reversal.repay_retained(max, |it| it == source);
         let left = reversal.repay_source_as_goodwill(left, source);
-        if matches!(source, FundSource::Payment { order: payment } if self.has_premium_from(order, payment)) {
+        if matches!(source, FundSource::Payment { order: payment } if self.order_book().has_premium_from(order, payment))
+        {
             reversal.repay_premium(left);
         }
         self.reverse(reversal);
@@ -169,5 +162,16 @@ impl Sale {
         let pending = season.clone().lower_share(share.event, share.left);
         let amount = advance.saturating_sub(pending);
         self.refund_from(order, FundSource::Share { id: order }, amount);
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
+    fn is_waived_surcharge(self, order: OrderId, index: usize) -> bool {
+        let mut refunds = self.charge_at(order, index).into_iter().flat_map(|it| &it.outside_refunds().refunds);
+        let is_credit =
+            |source| source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. });
+        self.funds(order).iter().any(|fund| is_credit(fund.source))
+            && refunds.all(|(_, it)| it.kind != OutsideKind::Reversal)
     }
 }

@@ -22,16 +22,16 @@ impl Sale {
     pub fn refundable(&self, order: OrderId) -> Result<i64, Rejection> {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         self.check_unleased(order)?;
-        self.check_credited(order)?;
+        self.after_sale.header.check_credited(order)?;
         let money = self.money_of(order);
         let earlier = money.reversals.iter().filter(|it| it.reason == ReversalReason::Goodwill);
         check_len(earlier.count().saturating_add(1), REFUNDS_MAX)?;
         let mut funds = [self.funds(order), money.kept].concat();
         funds.extend(money.premium.map(|premium| premium.fund));
-        if self.is_refund_disputed(order) || funds.iter().any(|fund| self.has_open_dispute(fund.source)) {
+        if self.is_refund_disputed(order) || funds.iter().any(|fund| self.commitments().has_open_dispute(fund.source)) {
             return Err(Rejection::OrderDisputed);
         }
-        funds.retain(|fund| !self.has_lost_dispute(fund.source));
+        funds.retain(|fund| !self.order_book().has_lost_dispute(fund.source));
         Ok(Fund::total(&funds))
     }
 
@@ -47,15 +47,15 @@ impl Sale {
         }
         // Staff can still pay back a gift card that they have voided.
         if amount > self.retained_amount(order) {
-            self.check_not_gift_cards()?;
+            self.stored_value().check_not_gift_cards()?;
         }
-        let is_on_step = amount == max || self.round_down_to_step(order, amount) == amount;
+        let is_on_step = amount == max || self.pricing().round_down_to_step(order, amount) == amount;
         if !self.has(Feature::GoodwillRefunds) || !(1..=max).contains(&amount) || !is_on_step {
             return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
         }
 
         let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
-        let left = reversal.repay_retained(amount, |source| !self.has_lost_dispute(source));
+        let left = reversal.repay_retained(amount, |source| !self.order_book().has_lost_dispute(source));
         let left = reversal.repay_as_goodwill(left);
         reversal.repay_premium(left);
         self.reverse(reversal);

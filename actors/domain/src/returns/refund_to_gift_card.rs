@@ -18,8 +18,8 @@ impl Sale {
         places: &[u16],
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        self.check_not_gift_cards()?;
-        let code = self.gift_code(order, None).ok_or(Rejection::NotForGiftCards)?;
+        self.stored_value().check_not_gift_cards()?;
+        let code = self.stored_value().gift_code(order, None).ok_or(Rejection::NotForGiftCards)?;
         let plan = self.check_staff_refund(order, places)?;
         let mut funds = self.funds(order);
         let refunded = withdraw_funds(&mut funds, plan.worth);
@@ -39,11 +39,11 @@ impl Sale {
 
     /// Reserves the whole value of the cards whose purchase is to be refunded.
     pub(crate) fn reserve_refunded_cards(&mut self, removal: &Removal) -> Result<(), Rejection> {
-        let cards = removal.tickets.iter().filter_map(|it| self.sold_card_id(it));
-        let cards = cards.filter(|id| self.gift_entry(*id).is_some());
+        let cards = removal.tickets.iter().filter_map(|it| self.stored_value().sold_card_id(it));
+        let cards = cards.filter(|id| self.stored_value().gift_entry(*id).is_some());
         let (ids, mut result) = (Vec::from_iter(cards), Ok(()));
         for id in &ids {
-            let value = self.gift_entry(*id).map_or(0, |it| it.credited);
+            let value = self.stored_value().gift_entry(*id).map_or(0, |it| it.credited);
             match self.request_gift_reservation(*id, None, value) {
                 Ok(()) => {}
                 Err(pending) if pending.is_pending() => result = Err(pending),

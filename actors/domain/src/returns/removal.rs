@@ -20,6 +20,7 @@ use crate::money::postings::withdraw_funds;
 use crate::orders::TicketRecord;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, LeaseStage, ReversalReason};
+use crate::sale::parts::OrderBook;
 
 /// A validated plan to remove tickets from an order, with the amounts to refund and retain.
 #[must_use]
@@ -127,11 +128,13 @@ impl Sale {
         let is_missing = |place: &&u16| numbers.binary_search(place).is_err();
         if let Some(place) = places.iter().find(is_missing) {
             // This fails with the specific reason: the ticket was returned, or never existed.
-            self.ticket_of(id, *place)?;
+            self.ticket_book().ticket_of(id, *place)?;
         }
         let is_removed = |ticket: &Ticket| places.is_empty() || places.binary_search(&ticket.number.place).is_ok();
-        let remaining_sections: Vec<Option<u16>> =
-            all.iter().map(|ticket| (!is_removed(ticket)).then(|| self.bought_place(ticket).section)).collect();
+        let remaining_sections: Vec<Option<u16>> = all
+            .iter()
+            .map(|ticket| (!is_removed(ticket)).then(|| self.order_book().bought_place(ticket).section))
+            .collect();
         let priced = self.listed_price_of_order(id);
         let paid = priced.iter().flat_map(|priced| &priced.price.tickets);
         let prices = std::iter::zip(&all, paid)
@@ -145,11 +148,12 @@ impl Sale {
         }
         if self.seating.has_inventory() && !remaining.is_empty() {
             // The remainder must not be a partial table, or an add-on without its ticket.
-            self.check_places_of_order(id, &self.places_of_tickets(&remaining))?;
+            self.ticket_book().check_places_of_order(id, &self.seats().places_of_tickets(&remaining))?;
         }
         // Price the remaining tickets. Whatever they do not need of the order's funds is refundable.
         let priced = priced.filter(|_| !remaining.is_empty());
-        let remainder = priced.and_then(|priced| self.remainder(&order, &priced, &remaining_sections, repricing));
+        let remainder =
+            priced.and_then(|priced| self.order_terms().remainder(&order, &priced, &remaining_sections, repricing));
         let sections: Vec<u16> = remaining_sections.into_iter().flatten().collect();
         let (worth, shares) = self.removed_value(id, remainder.as_ref(), &sections);
         let fee_refund = shares.fees.whole.clamp(0, worth);
@@ -181,9 +185,9 @@ impl Sale {
 
     /// Rejects tickets that are used, disputed or leased to a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
-        self.check_not_gift_cards()?;
+        self.stored_value().check_not_gift_cards()?;
         self.check_unleased(order)?;
-        self.check_credited(order)?;
+        self.after_sale.header.check_credited(order)?;
         // These are about to be refunded in full.
         if tickets.iter().any(|it| self.is_section_cancelled(it)) {
             return Err(Rejection::EventCancelled);
@@ -199,10 +203,7 @@ impl Sale {
     }
 
     pub(crate) fn check_unleased(&self, order: OrderId) -> Result<(), Rejection> {
-        match self.after_sale_record(order).and_then(|record| record.lease.as_ref()) {
-            Some(lease) if lease.stage == LeaseStage::Open => Err(Rejection::LeaseRunning { until_ms: lease.until_ms }),
-            _ => Ok(()),
-        }
+        self.order_book().check_unleased(order)
     }
 
     /// Releases the seats, invalidates the ticket codes and refunds everything except `credit`. Returns the seats and
@@ -234,7 +235,7 @@ impl Sale {
         reversal.repay_funds(removal.price_refund().saturating_sub(credit));
         reversal.repay_premium(removal.premium);
         if removal.released_refund > 0 {
-            reversal.repay_retained(removal.released_refund, |source| !self.has_lost_dispute(source));
+            reversal.repay_retained(removal.released_refund, |source| !self.order_book().has_lost_dispute(source));
         }
         let credited = withdraw_funds(&mut reversal.funds, credit);
         let (order, retained_shares) = (removal.order.id, removal.retained_shares());
@@ -258,7 +259,7 @@ impl Sale {
             _ => prorate(money.goodwill, Fund::total(&reversal.funds), funds),
         };
         money.last_funds = removal.remaining.is_empty().then_some(funds);
-        self.record_withheld(&removal);
+        self.edit_orders().record_withheld(&removal);
         // A place whose visitor is still inside the venue must stay off sale.
         let occupied = self.occupied_places(&removal.tickets);
         let seats = self.vacate(removal, changes);
@@ -301,8 +302,8 @@ impl Sale {
         if remaining.is_empty() {
             return self.end_order(order.id, cancellation, changes);
         }
-        let freed = self.places_of_tickets(&tickets);
-        let remaining_places = self.places_of_tickets(&remaining);
+        let freed = self.seats().places_of_tickets(&tickets);
+        let remaining_places = self.seats().places_of_tickets(&remaining);
         let seats = remaining_places.seats();
         self.seating.release_sold_part(cancellation.sold(), &freed, remaining_places);
         if let Some((prices, remainder)) = self.orders.prices_mut().zip(remainder) {
@@ -313,5 +314,14 @@ impl Sale {
         self.emit_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);
         self.emit(changes, Fact::OrderShrunk { order: order.id, seats });
         freed
+    }
+}
+
+impl OrderBook<'_> {
+    pub(crate) fn check_unleased(self, order: OrderId) -> Result<(), Rejection> {
+        match self.after_sale_record(order).and_then(|record| record.lease.as_ref()) {
+            Some(lease) if lease.stage == LeaseStage::Open => Err(Rejection::LeaseRunning { until_ms: lease.until_ms }),
+            _ => Ok(()),
+        }
     }
 }

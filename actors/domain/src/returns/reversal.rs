@@ -131,7 +131,7 @@ impl Sale {
         // in-house counter (partner 0), another system or counter collected the money, or it was not requested.
         if partner == PartnerId(0)
             || self.is_imported(order)
-            || record.by_partner <= self.collected_by_other_counters(order)
+            || record.by_partner <= self.order_book().collected_by_other_counters(order)
             || record.reason != ReversalReason::Requested
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
@@ -144,8 +144,8 @@ impl Sale {
         let number = money.reversals.len() as u32;
         money.reversals.reserve_exact(1);
         money.reversals.push(record);
-        self.put_money(order, money);
-        self.feed_refund(order, number);
+        self.edit_orders().put_money(order, money);
+        self.edit_orders().feed_refund(order, number);
         self.notify(order, OutboxTopic::Reversed { number });
     }
 
@@ -169,14 +169,16 @@ impl Sale {
                 &mut record.to_voucher
             }
             _ if self.source_kind(source) == SourceKind::Voucher => &mut record.to_voucher,
-            FundSource::Share { .. } if record.reason == ReversalReason::Dispute && self.borrowed(source).is_none() => {
+            FundSource::Share { .. }
+                if record.reason == ReversalReason::Dispute && self.extensions.purchases.borrowed(source).is_none() =>
+            {
                 &mut record.disputed
             }
-            _ if self.has_lost_dispute(source) => &mut record.disputed,
+            _ if self.order_book().has_lost_dispute(source) => &mut record.disputed,
             FundSource::Payment { .. } | FundSource::Share { .. } => {
                 // The refund waits for the dispute to end, except for what was already refunded outside Onsale.
-                if self.has_open_dispute(source) {
-                    let paid = self.charge_of(source).map_or(0, Charge::advance);
+                if self.commitments().has_open_dispute(source) {
+                    let paid = self.order_book().charge_of(source).map_or(0, Charge::advance);
                     record.on_hold = record.on_hold.saturating_add(amount.saturating_sub(paid).max(0));
                 }
                 &mut record.to_provider
@@ -187,7 +189,9 @@ impl Sale {
 
     pub(crate) fn refund_retained(&mut self, order: OrderId, max: i64, reason: ReversalReason) {
         let mut pending = self.begin_reversal(order, reason);
-        pending.repay_retained(max, |source| reason == ReversalReason::Dispute || !self.has_lost_dispute(source));
+        pending.repay_retained(max, |source| {
+            reason == ReversalReason::Dispute || !self.order_book().has_lost_dispute(source)
+        });
         self.reverse(pending);
         self.post(Cause::Return, order);
     }

@@ -7,18 +7,9 @@ use onsale_core::orders::{Deal, Payee, Repayment};
 use crate::command::Message;
 use crate::orders::season_part::Season;
 use crate::sale::Sale;
+use crate::sale::parts::Commitments;
 
 impl Sale {
-    /// Returns what the first event has refunded, or owes, for each part.
-    pub(crate) fn season_refunds(&self, order: OrderId) -> Vec<(SaleId, i64)> {
-        let deal = self.payment(order).and_then(|it| it.deal.as_deref());
-        let (Some(season), Some(Deal::AcrossEvents { parts })) = (self.season(order), deal) else {
-            return Vec::new();
-        };
-        let pairs = parts.iter().zip(&season.kept);
-        pairs.map(|(&(event, price), &(_, kept))| (event, price.saturating_sub(kept))).collect()
-    }
-
     /// Tells each part how much of its `refunds` a lost dispute has not replaced.
     pub(crate) fn replace_season_refunds(
         &mut self,
@@ -51,7 +42,19 @@ impl Sale {
             season.final_refunds.iter().find(|(event, _)| *event == own_event).copied()
         };
         if let Some((_, max)) = self.season(order).and_then(own) {
-            self.lower_refunded_total(order, self.refunded_total(order).saturating_sub(max));
+            self.lower_refunded_total(order, self.order_book().refunded_total(order).saturating_sub(max));
         }
+    }
+}
+
+impl Commitments<'_> {
+    /// Returns what the first event has refunded, or owes, for each part.
+    pub(crate) fn season_refunds(self, order: OrderId) -> Vec<(SaleId, i64)> {
+        let deal = self.book.payment(order).and_then(|it| it.deal.as_deref());
+        let (Some(season), Some(Deal::AcrossEvents { parts })) = (self.season(order), deal) else {
+            return Vec::new();
+        };
+        let pairs = parts.iter().zip(&season.kept);
+        pairs.map(|(&(event, price), &(_, kept))| (event, price.saturating_sub(kept))).collect()
     }
 }

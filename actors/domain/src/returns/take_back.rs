@@ -19,7 +19,7 @@ impl Sale {
 
     /// Rejects a disputed order, because its refund might never be paid. Staff can void the tickets instead.
     pub(crate) fn check_staff_refund(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
-        self.check_credited(order)?;
+        self.after_sale.header.check_credited(order)?;
         let plan = self.check_take_back(order, places)?;
         if self.has(Feature::DisputeSettlement) && self.is_refund_disputed(order) {
             return Err(Rejection::OrderDisputed);
@@ -30,7 +30,7 @@ impl Sale {
     pub(crate) fn check_take_back(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
         self.check_unleased(order)?;
         let plan = self.check_removal(order, places, Repricing::Keep)?;
-        Ok(self.with_released(self.with_premium(plan)))
+        Ok(self.with_released(self.order_book().with_premium(plan)))
     }
 
     pub(crate) fn take_back_tickets(

@@ -14,6 +14,7 @@ use super::removal::{Removal, Repricing};
 use crate::event::policy::{Policy, RefundTier, ReturnPolicy};
 use crate::sale::Sale;
 use crate::sale::after_sale::{EventStatus, ReversalReason};
+use crate::sale::parts::{Calendar, OrderBook, Pricing};
 
 impl Sale {
     /// Quotes a return at `now_ms`. `places` are the tickets' indexes in the order, and an empty list means all.
@@ -51,12 +52,7 @@ impl Sale {
     }
 
     pub(crate) fn quote_of(&self, removal: &Removal) -> ReturnQuote {
-        let forfeited = self.removed_premium(removal).saturating_sub(removal.premium);
-        ReturnQuote {
-            refund: removal.refund(),
-            kept: removal.retained().saturating_add(forfeited),
-            related_refund: removal.related_refund,
-        }
+        self.order_book().quote_of(removal)
     }
 
     /// Checks a return against the refund tiers that applied when the order was bought.
@@ -72,19 +68,19 @@ impl Sale {
         })?;
         // If the organiser caused the return, add-ons that were bought later are refunded with their tickets.
         if !self.has_full_refund(order, now_ms) {
-            self.check_party_after(&removal, None)?;
+            self.ticket_book().check_party_after(&removal, None)?;
         }
-        removal = self.with_premium(removal);
+        removal = self.order_book().with_premium(removal);
         // A *premium* is what a resale buyer paid above face value. Without a right to a full refund, only the premium
         // up to the ticket's original price is refundable, and the tiers reduce it as they do the price. Taking the
         // difference of two refunds avoids charging a tier's fixed fee twice.
         if removal.premium > 0 && !self.has_full_refund(order, now_ms) {
-            removal.premium = self.premium_within_price(order);
+            removal.premium = self.order_book().premium_within_price(order);
             if let Some(returns) = &self.return_policy(order).returns {
                 let by_tiers = |amount| self.refund_by_tiers(&removal, amount, &returns.refund_tiers, now_ms);
                 let extra =
                     by_tiers(removal.worth.saturating_add(removal.premium))?.saturating_sub(by_tiers(removal.worth)?);
-                removal.premium = self.round_down_to_step(order, extra.min(removal.premium));
+                removal.premium = self.pricing().round_down_to_step(order, extra.min(removal.premium));
             }
         }
         Ok(self.with_released(removal))
@@ -103,14 +99,6 @@ impl Sale {
         self.check_terms(order, places, partner, now_ms, repricing, |returns| (returns.exchange.as_slice(), true))
     }
 
-    /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
-    pub(crate) fn chosen_at_ms(&self, order: OrderId) -> u64 {
-        let inherited = self.after_sale_record(order).and_then(|record| record.chosen_at_ms);
-        let held = || Some(self.orders.price_of(order)?.at_ms);
-        let placed = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
-        inherited.or_else(held).unwrap_or(placed)
-    }
-
     /// A postponement or cancellation entitles an order to a full refund.
     pub fn has_full_refund(&self, order: OrderId, now_ms: u64) -> bool {
         match self.after_sale_header().status {
@@ -119,7 +107,7 @@ impl Sale {
                 // The buyer must have ordered or held the tickets before the postponement, and respond in time.
                 let record = self.orders.get(order);
                 let was_placed = record.is_some_and(|it| it.sold.index() < orders_before);
-                (was_placed || self.chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms
+                (was_placed || self.order_book().chosen_at_ms(order) < at_ms) && now_ms < answer_until_ms
             }
             EventStatus::Cancelled => true,
         }
@@ -168,17 +156,17 @@ impl Sale {
         // Reduce the refund by the tiers, by discounts that related orders lose, and by non-refundable fees.
         let refund = self.refund_by_tiers(&removal, removal.ticket_refund, tiers, now_ms)?;
         if refund < removal.ticket_refund {
-            removal.ticket_refund = self.round_down_to_step(order, refund);
+            removal.ticket_refund = self.pricing().round_down_to_step(order, refund);
         }
         if repricing == Repricing::Recalculate {
-            self.withhold_unearned(&mut removal);
+            self.order_terms().withhold_unearned(&mut removal);
         }
         if !with_fees {
             removal.fee_refund = 0;
         }
         // A partial refund, including its fees, must be a multiple of the price step.
         if self.has(Feature::ChargeableAmounts) && removal.retained() > 0 {
-            let refund = self.round_down_to_step(order, removal.refund());
+            let refund = self.pricing().round_down_to_step(order, removal.refund());
             removal.fee_refund = removal.fee_refund.min(refund);
             removal.ticket_refund = refund.saturating_sub(removal.fee_refund);
         }
@@ -216,7 +204,7 @@ impl Sale {
     }
 
     pub(crate) fn tier_ends_ms(&self, tier: &RefundTier, ticket: &Ticket) -> u64 {
-        let notice_ms = self.notice_ms(ticket);
+        let notice_ms = self.order_book().notice_ms(ticket);
         if !self.has(Feature::TicketRefundDeadlines) {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)
         } else if self.lasts_until_end(tier, ticket.place.section) {
@@ -229,17 +217,47 @@ impl Sale {
         }
     }
 
-    /// Returns whether a tier applies for as long as a section's tickets are valid. Without a date, there is no start
-    /// to count back from.
     pub(crate) fn lasts_until_end(&self, tier: &RefundTier, section: u16) -> bool {
-        *tier == RefundTier::UNTIL_END || self.has(Feature::SafeDefaults) && self.section_starts_ms(section) == 0
+        self.calendar().lasts_until_end(tier, section)
+    }
+}
+
+impl OrderBook<'_> {
+    pub(crate) fn quote_of(self, removal: &Removal) -> ReturnQuote {
+        let forfeited = self.removed_premium(removal).saturating_sub(removal.premium);
+        ReturnQuote {
+            refund: removal.refund(),
+            kept: removal.retained().saturating_add(forfeited),
+            related_refund: removal.related_refund,
+        }
     }
 
+    /// Returns when the buyer chose the event: the time of the hold, or that of the order that was exchanged for this one.
+    pub(crate) fn chosen_at_ms(self, order: OrderId) -> u64 {
+        let inherited = self.after_sale_record(order).and_then(|record| record.chosen_at_ms);
+        let held = || Some(self.orders.price_of(order)?.at_ms);
+        let placed = self.orders.get(order).map_or(0, |it| it.placed_at_ms);
+        inherited.or_else(held).unwrap_or(placed)
+    }
+}
+
+impl Calendar<'_> {
+    /// Returns whether a tier applies for as long as a section's tickets are valid. Without a date, there is no start
+    /// to count back from.
+    pub(crate) fn lasts_until_end(self, tier: &RefundTier, section: u16) -> bool {
+        *tier == RefundTier::UNTIL_END
+            || Feature::SafeDefaults.is_active_at(self.level) && self.section_starts_ms(section) == 0
+    }
+}
+
+impl Pricing<'_> {
     /// Rounds an amount down to a multiple of the price list's step, unless the list itself has amounts that are not
     /// multiples.
-    pub(crate) fn round_down_to_step(&self, order: OrderId, amount: i64) -> i64 {
+    pub(crate) fn round_down_to_step(self, order: OrderId, amount: i64) -> i64 {
         self.listed_price_of_order(order)
-            .filter(|priced| !(self.has(Feature::OffStepAmounts) && priced.price_list.list.has_off_step_amount()))
+            .filter(|priced| {
+                !(Feature::OffStepAmounts.is_active_at(self.level) && priced.price_list.list.has_off_step_amount())
+            })
             .map_or(amount, |priced| priced.price_list.list.round_down_to_step(amount))
     }
 }

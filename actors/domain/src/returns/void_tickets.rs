@@ -9,7 +9,7 @@ use crate::sale::after_sale::ReversalReason;
 
 impl Sale {
     pub(crate) fn void_tickets(&mut self, order: OrderId, places: &[u16], changes: &mut Vec<Change>) -> CommandResult {
-        self.check_credited(order)?;
+        self.after_sale.header.check_credited(order)?;
         let mut plan = self.check_take_back(order, places)?;
         // A used gift card must stay, to receive the refunds of its tickets.
         self.reserve_refunded_cards(&plan)?;

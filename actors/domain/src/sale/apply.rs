@@ -15,6 +15,7 @@ use onsale_core::rejection::{Phase, Rejection};
 
 use crate::command::{Command, CommandKind, Request, Retry, Service};
 use crate::sale::Sale;
+use crate::sale::parts::Catalogue;
 
 impl Sale {
     /// Decides one command at log time `at_ms` and appends its effects to `changes`. Every input gets an outcome. Log
@@ -46,8 +47,8 @@ impl Sale {
         if !self.protocol().orphans.is_empty() {
             self.settle_orphans(changes);
         }
-        if self.extensions.references.is_some() {
-            self.follow_references(request, changes.get(first_change..).unwrap_or_default());
+        if let Some(references) = &mut self.extensions.references {
+            references.follow(request, changes.get(first_change..).unwrap_or_default());
         }
         if self.extensions.add_ons.is_some() {
             self.settle_add_ons(first_change, changes);
@@ -115,7 +116,7 @@ impl Sale {
         let due_ms = due_ms.min(self.extensions.waitlist.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.resale_turns.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.renewals.due_ms.unwrap_or(u64::MAX));
-        let due_ms = due_ms.min(self.gift_cards_due_ms());
+        let due_ms = due_ms.min(self.stored_value().gift_cards_due_ms());
         match &self.room {
             None => due_ms,
             Some(room) => due_ms.min(room.next_event_ms().unwrap_or(u64::MAX)),
@@ -143,14 +144,14 @@ impl Sale {
         self.idempotency.evict_expired(self.now_ms);
         match self.idempotency.lookup(request.partner, request.key, request.hash, self.now_ms) {
             Lookup::Retry(outcome) => return outcome,
-            Lookup::Refused(Rejection::KeyExpired) if self.is_certainly_unpaid(request) => {}
+            Lookup::Refused(Rejection::KeyExpired) if self.catalogue().is_certainly_unpaid(request) => {}
             Lookup::Refused(rejection) => return Outcome::Rejected(rejection),
             Lookup::Fresh => {}
         }
         // The hot commands bypass `decide`, whose stack frame is large enough for every other command.
         let result = match &request.command {
             Command::PlaceHold(params) => self.place_hold(request, params, changes),
-            _ if self.needs_guard() => self.decide_guarded(request, changes),
+            _ if self.commitments().needs_guard() => self.decide_guarded(request, changes),
             Command::ConfirmHold { hold, order, payment } => {
                 self.confirm_hold(request, *hold, *order, payment, changes)
             }
@@ -172,23 +173,12 @@ impl Sale {
 
     #[inline]
     pub(crate) fn decide_uncached(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) -> Outcome {
-        let result =
-            if self.needs_guard() { self.decide_guarded(request, changes) } else { self.decide(request, changes) };
+        let result = if self.commitments().needs_guard() {
+            self.decide_guarded(request, changes)
+        } else {
+            self.decide(request, changes)
+        };
         result.map_or_else(Outcome::Rejected, Outcome::Done)
-    }
-
-    /// Returns whether the request pays for a hold that still exists. It cannot have succeeded before, however old its
-    /// key is.
-    fn is_certainly_unpaid(&self, request: &Request<'_>) -> bool {
-        match &request.command {
-            Command::ConfirmHold { hold, .. } => {
-                self.has(Feature::OldKeysStayUsable) && self.seating.hold(*hold).is_some()
-            }
-            Command::Service(service) => {
-                matches!(**service, Service::SellAtCounter { hold, .. } if self.seating.hold(hold).is_some())
-            }
-            _ => false,
-        }
     }
 
     /// Builds the outcome of a successful command that has no seats to report.
@@ -224,5 +214,21 @@ impl Sale {
             digest = mix(digest, self.after_sale.ledger.digest());
         }
         self.digest = digest;
+    }
+}
+
+impl Catalogue<'_> {
+    /// Returns whether the request pays for a hold that still exists. It cannot have succeeded before, however old its
+    /// key is.
+    fn is_certainly_unpaid(self, request: &Request<'_>) -> bool {
+        match &request.command {
+            Command::ConfirmHold { hold, .. } => {
+                Feature::OldKeysStayUsable.is_active_at(self.calendar.level) && self.seating.hold(*hold).is_some()
+            }
+            Command::Service(service) => {
+                matches!(**service, Service::SellAtCounter { hold, .. } if self.seating.hold(hold).is_some())
+            }
+            _ => false,
+        }
     }
 }

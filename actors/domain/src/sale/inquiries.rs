@@ -1,5 +1,6 @@
 //! Queries that read the state of several subjects. Unlike other code, they may be called from any subject.
 
+use onsale_core::hold::Hold;
 use onsale_core::idempotency::RETENTION_MS;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::orders::{LATE_PAYMENT_MS, Payment, Stage, WaitStage};
@@ -31,12 +32,12 @@ impl Sale {
             _ if self.season(order).is_some_and(Season::is_pinned) => false,
             _ if self.is_basket_settling(order) => false,
             _ if self.is_exchange_deciding(order) => false,
-            _ if self.is_charged_without_order(order) => age_ms >= LAST_MESSAGE_MS,
+            _ if self.commitments().is_charged_without_order(order) => age_ms >= LAST_MESSAGE_MS,
             // The hold has expired, but late money can still buy its seats.
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
             (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
             (Some(payment), _) => payment.stage != Stage::Awaiting,
-            (None, Some(_)) if self.late_part(order, now_ms).is_some() => false,
+            (None, Some(_)) if self.commitments().late_part(order, now_ms).is_some() => false,
             (None, Some(_)) if self.is_announcing_cancellation() => false,
             (None, Some(hold)) => self.seating.hold(hold).is_none(),
             // A retry may still start the payment.
@@ -46,13 +47,15 @@ impl Sale {
 
     /// Returns the carts that exchanges have pinned.
     pub(crate) fn exchange_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
-        self.incoming_exchanges()
-            .filter(|work| self.pinned_cart(&work.exchange).is_some())
+        self.extensions
+            .protocol
+            .incoming_exchanges()
+            .filter(|work| self.seats().pinned_cart(&work.exchange).is_some())
             .map(|work| (work.exchange.hold, work.exchange.seller))
     }
 
     pub(crate) fn check_no_exchange_into(&self, order: OrderId) -> Result<(), Rejection> {
-        if self.incoming_exchanges().any(|work| work.exchange.trade_in.new_order == order) {
+        if self.extensions.protocol.incoming_exchanges().any(|work| work.exchange.trade_in.new_order == order) {
             return Err(Rejection::OrderIdInUse);
         }
         Ok(())
@@ -63,7 +66,9 @@ impl Sale {
         match source {
             FundSource::Partner => false,
             FundSource::Payment { order } => suspensions.transfers.get(&order).is_some_and(|it| it.is_reversal),
-            FundSource::Voucher { key } => self.is_gift_payment_suspended((self.first_order(order), key)),
+            FundSource::Voucher { key } => {
+                self.stored_value().is_gift_payment_suspended((self.order_book().first_order(order), key))
+            }
             FundSource::Share { id } => suspensions.shares.contains(&id),
         }
     }
@@ -82,5 +87,13 @@ impl Sale {
 
     pub(crate) fn holds_of_imports_and_exchanges(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
         self.after_sale_header().imports.pinned_holds().chain(self.exchange_holds())
+    }
+
+    pub(crate) fn is_waitlist_hold(&self, hold: &Hold) -> bool {
+        self.extensions.waitlist.is_reservation(hold)
+    }
+
+    pub(crate) fn end_of_turn_ms(&self, hold: &Hold) -> Option<u64> {
+        self.extensions.waitlist.end_of_turn_ms(hold)
     }
 }

@@ -39,10 +39,10 @@ pub fn check(sale: &Sale) -> Vec<Violation> {
     check_idempotency(sale, &mut claim);
     sale.check_references(&mut claim);
     check_room(sale, &mut claim);
-    sale.check_moved_orders(&mut claim);
-    sale.check_waitlist(&mut claim);
-    sale.check_memberships(&mut claim);
-    sale.check_gift_cards(&mut claim);
+    sale.order_book().check_moved_orders(&mut claim);
+    sale.extensions.waitlist.check_invariants(&mut claim);
+    sale.member_cards().check_memberships(&mut claim);
+    sale.stored_value().check_gift_cards(&mut claim);
     if let Some(organiser) = sale.organiser() {
         organiser.bank.check(&mut claim);
         organiser.customers.check(&mut claim);

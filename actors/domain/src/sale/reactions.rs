@@ -17,7 +17,7 @@ impl Sale {
     /// Gives a new order the group, the contact and the holders that were stored for it.
     pub(crate) fn apply_checkout(&mut self, order: OrderId) {
         self.carry_email_changes(order);
-        if let Some((partner, name)) = self.checkout_group(order) {
+        if let Some((partner, name)) = self.contacts().checkout_group(order) {
             // The order stands even if its group has closed. It can still join another.
             let _refusal = self.join_group(partner, order, &name);
         }

@@ -25,6 +25,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::command::{Command, CommandKind, Request, Retry, Service};
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// Precedes a reference in a record. No encoded principal begins with it.
 pub const MARKER: u8 = 0;
@@ -113,7 +114,7 @@ impl Sale {
             let call = has_key.then(|| Call::new(request, done));
             let mut shared = self.extensions.references.take().unwrap_or_default();
             let table = Arc::make_mut(&mut shared);
-            table.record(subject, call, creates.then_some(reference), self.is_placed_subject(subject));
+            table.record(subject, call, creates.then_some(reference), self.order_book().is_placed_subject(subject));
             table.sweep(|subject| self.has_subject(subject));
             self.extensions.references = Some(shared);
             self.digest = mix(self.digest, xxh3_64(reference.as_bytes()));
@@ -180,11 +181,7 @@ impl Sale {
     }
 
     pub(crate) fn erase_unplaced_references(&mut self) {
-        if let Some(table) = self.extensions.references.as_mut().map(Arc::make_mut) {
-            for subject in Vec::from_iter(table.unplaced_with_text()) {
-                table.erase_text(subject);
-            }
-        }
+        self.extensions.references.iter_mut().map(Arc::make_mut).for_each(References::erase_unplaced);
     }
 
     fn references(&self) -> Option<&References> {
@@ -211,40 +208,47 @@ impl Sale {
         (is_full && !is_exempt && (subject.is_order || !creates)).then_some(Outcome::Rejected(refusal))
     }
 
-    fn is_placed_subject(&self, subject: Subject) -> bool {
+    pub(crate) fn check_references(&self, claim: &mut InvariantReporter<'_>) {
+        if let Some(table) = self.references() {
+            table.check(|subject| self.order_book().is_placed_subject(subject), claim);
+        }
+    }
+}
+
+impl OrderBook<'_> {
+    fn is_placed_subject(self, subject: Subject) -> bool {
         subject.is_order && self.orders.get(OrderId(subject.id)).is_some()
     }
+}
 
+impl References {
     /// Updates the references after any command, because a payment or a call without one can place the order.
     #[inline(never)]
-    pub(crate) fn follow_references(&mut self, request: &Request<'_>, changes: &[Change]) {
-        let Some(table) = &mut self.extensions.references else {
-            return;
-        };
+    pub(crate) fn follow(self: &mut Arc<Self>, request: &Request<'_>, changes: &[Change]) {
         for change in changes {
             match change.fact {
                 Fact::HoldPlaced { hold, partner, .. } => {
                     // The ID of an ended hold is being used again.
                     let hold = Subject::hold(partner, hold);
-                    if table.entry(hold).is_some() && subject_of(partner, &request.command) == Some((hold, true)) {
-                        Arc::make_mut(table).remove(hold);
+                    if self.entry(hold).is_some() && subject_of(partner, &request.command) == Some((hold, true)) {
+                        Arc::make_mut(self).remove(hold);
                     }
                 }
                 Fact::OrderPlaced { order, hold, partner, .. } => {
                     let (hold, order) = (Subject::hold(partner, hold), Subject::order(partner, order));
-                    if table.entry(hold).or(table.entry(order)).is_some() {
-                        Arc::make_mut(table).place(hold, order);
+                    if self.entry(hold).or(self.entry(order)).is_some() {
+                        Arc::make_mut(self).place(hold, order);
                     }
                 }
-                Fact::SaleReopened { .. } => *table = Arc::new(table.without_orders()),
+                Fact::SaleReopened { .. } => *self = Arc::new(self.without_orders()),
                 _ => {}
             }
         }
     }
 
-    pub(crate) fn check_references(&self, claim: &mut InvariantReporter<'_>) {
-        if let Some(table) = self.references() {
-            table.check(|subject| self.is_placed_subject(subject), claim);
+    fn erase_unplaced(&mut self) {
+        for subject in Vec::from_iter(self.unplaced_with_text()) {
+            self.erase_text(subject);
         }
     }
 }

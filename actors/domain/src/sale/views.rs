@@ -13,6 +13,7 @@ use onsale_core::venue::Venue;
 use onsale_core::waiting_room::WaitingRoom;
 
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, Seats};
 
 /// The numbers of seats, holds and orders in a sale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -123,10 +124,6 @@ impl Sale {
         self.seating.hold(id)
     }
 
-    pub(crate) fn check_new_hold_id(&self, id: HoldId) -> Result<(), Rejection> {
-        self.hold(id).map_or(Ok(()), |_| Err(Rejection::HoldIdInUse))
-    }
-
     /// Returns a hold's status at the current log time.
     pub fn look_up_hold(&self, id: HoldId) -> HoldLookup {
         match self.hold(id) {
@@ -135,7 +132,7 @@ impl Sale {
             None => {}
         }
         match self.seating.missing_hold_error(id) {
-            Rejection::HoldConfirmed => match self.order_of(id) {
+            Rejection::HoldConfirmed => match self.order_book().order_of(id) {
                 Some(order) => HoldLookup::Ordered(order),
                 None => HoldLookup::Gone(Rejection::HoldConfirmed),
             },
@@ -143,21 +140,8 @@ impl Sale {
         }
     }
 
-    /// Finds the latest order made from a recently confirmed hold. Only `ENDED_MAX` endings are remembered and each
-    /// adds at most one order, so older orders need not be searched.
-    fn order_of(&self, hold: HoldId) -> Option<Order> {
-        let mut latest = self.orders.newest_first().take(ENDED_MAX);
-        let (id, record) = latest.find(|(_, record)| record.hold == hold)?;
-        self.build_order(id, record)
-    }
-
     pub fn order(&self, id: OrderId) -> Option<Order> {
-        self.build_order(id, self.orders.get(id)?)
-    }
-
-    fn build_order(&self, id: OrderId, record: &OrderRecord) -> Option<Order> {
-        let sold = self.seating.sold(record.sold)?;
-        Some(Order::from_parts(id, record, sold))
+        self.order_book().order(id)
     }
 
     /// Returns why a new idempotency key would be rejected at `now_ms`.
@@ -179,7 +163,7 @@ impl Sale {
 
     /// Returns the orders, oldest first.
     pub fn orders(&self) -> impl Iterator<Item = Order> {
-        self.orders.records().filter_map(|(id, record)| self.build_order(id, record))
+        self.orders.records().filter_map(|(id, record)| self.seats().build_order(id, record))
     }
 
     /// Returns a section's seat map as one bitmap per state, with one bit per seat, lowest bit first. A seat in no
@@ -196,5 +180,30 @@ impl Sale {
     /// Returns a channel's remaining quota, regardless of whether that many seats are available.
     pub fn channel_left(&self, channel: ChannelId) -> u32 {
         self.seating.quota_left(channel)
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn check_new_hold_id(self, id: HoldId) -> Result<(), Rejection> {
+        self.seating.hold(id).map_or(Ok(()), |_| Err(Rejection::HoldIdInUse))
+    }
+
+    fn build_order(self, id: OrderId, record: &OrderRecord) -> Option<Order> {
+        let sold = self.seating.sold(record.sold)?;
+        Some(Order::from_parts(id, record, sold))
+    }
+}
+
+impl OrderBook<'_> {
+    /// Finds the latest order made from a recently confirmed hold. Only `ENDED_MAX` endings are remembered and each
+    /// adds at most one order, so older orders need not be searched.
+    fn order_of(self, hold: HoldId) -> Option<Order> {
+        let mut latest = self.orders.newest_first().take(ENDED_MAX);
+        let (id, record) = latest.find(|(_, record)| record.hold == hold)?;
+        self.seats().build_order(id, record)
+    }
+
+    pub(crate) fn order(self, id: OrderId) -> Option<Order> {
+        self.seats().build_order(id, self.orders.get(id)?)
     }
 }

@@ -5,6 +5,7 @@ use onsale_core::collections::prefetch::CacheLines;
 use onsale_core::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
 
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// Shorter batches skip the second pass: they have few cache misses to overlap.
 const SECOND_PASS_MIN: usize = 16;
@@ -38,22 +39,7 @@ impl Sale {
     pub fn prefetch_for(&self, commands: &[Option<PrefetchHint>]) {
         CacheLines::prefetch(|lines| self.collect_lines(commands, lines));
         if commands.len() >= SECOND_PASS_MIN {
-            self.prefetch_hold_records(commands);
-        }
-    }
-
-    /// Prefetches the holds themselves. This is a second pass, because finding them needs the index slots from the
-    /// first.
-    fn prefetch_hold_records(&self, commands: &[Option<PrefetchHint>]) {
-        let touches = commands.iter().flatten().map(|command| command.touches);
-        let new_holds = touches.clone().filter(|it| matches!(it, PrefetchIds::NewHold(..))).count();
-        self.seating.prefetch_holds_to_sell(touches.filter_map(|it| match it {
-            PrefetchIds::NewOrder(hold, _) => Some(hold),
-            PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
-        }));
-        self.seating.prefetch_new_holds(new_holds);
-        if let Some(prices) = self.orders.prices() {
-            prices.prefetch_new_holds(new_holds);
+            self.order_book().prefetch_hold_records(commands);
         }
     }
 
@@ -81,6 +67,23 @@ impl Sale {
                     self.orders.prefetch_order(order, lines);
                 }
             }
+        }
+    }
+}
+
+impl OrderBook<'_> {
+    /// Prefetches the holds themselves. This is a second pass, because finding them needs the index slots from the
+    /// first.
+    fn prefetch_hold_records(self, commands: &[Option<PrefetchHint>]) {
+        let touches = commands.iter().flatten().map(|command| command.touches);
+        let new_holds = touches.clone().filter(|it| matches!(it, PrefetchIds::NewHold(..))).count();
+        self.seating.prefetch_holds_to_sell(touches.filter_map(|it| match it {
+            PrefetchIds::NewOrder(hold, _) => Some(hold),
+            PrefetchIds::Unknown | PrefetchIds::NewHold(..) => None,
+        }));
+        self.seating.prefetch_new_holds(new_holds);
+        if let Some(prices) = self.orders.prices() {
+            prices.prefetch_new_holds(new_holds);
         }
     }
 }

@@ -35,7 +35,8 @@ impl Sale {
         place: u16,
         details: TicketDetails<'_>,
     ) -> CommandResult {
-        let unnamed = self.ticket_of(order, place).ok().map(|it| it.number).filter(|it| self.holder(*it).is_none());
+        let unnamed =
+            self.ticket_book().ticket_of(order, place).ok().map(|it| it.number).filter(|it| self.holder(*it).is_none());
         let done = self.describe_ticket(partner, order, place, details)?;
         // Send the newly named ticket to its gift recipient, or else to the buyer.
         if let Some(number) = unnamed.filter(|_| self.has(Feature::TicketNotifications) && details.holder.is_some()) {
@@ -60,7 +61,7 @@ impl Sale {
             self.vault.check_holder(holder)?;
         }
         self.orders.check_paid(order, partner)?;
-        let ticket = self.ticket_of(order, place)?;
+        let ticket = self.ticket_book().ticket_of(order, place)?;
         let number = ticket.number;
         let old_id = self.ticket_record(number).and_then(|record| record.holder);
         let current = self.holder(number);

@@ -20,7 +20,7 @@ impl Sale {
         place: u16,
     ) -> Result<Done, Rejection> {
         self.orders.check_paid(order, request.partner)?;
-        let ticket = self.ticket_of(order, place)?;
+        let ticket = self.ticket_book().ticket_of(order, place)?;
         self.check_unleased(order)?;
         self.check_reissue(&ticket)?;
 

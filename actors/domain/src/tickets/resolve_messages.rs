@@ -47,7 +47,7 @@ impl Sale {
             }
         }
 
-        let position = self.position_mut(&resolution.destination)?;
+        let position = self.after_sale.header.position_mut(&resolution.destination)?;
         if resolution.is_dismissal && resolution.sequence.is_none() {
             position.forget_failed();
             return success();

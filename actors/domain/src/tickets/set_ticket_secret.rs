@@ -11,7 +11,7 @@ impl Sale {
         self.checks_passed = true;
         if self.ticket_codes.secret.is_none() {
             self.ticket_codes.secret = Some(secret);
-            if self.has_keyed_numbers() {
+            if self.ticket_book().has_keyed_numbers() {
                 self.keep_public_numbers();
             }
             self.send_season_key();

@@ -20,7 +20,7 @@ impl Sale {
         if !self.is_staging(manifest.id) {
             return success();
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
 
         let plan = Plan {
             coordinator,

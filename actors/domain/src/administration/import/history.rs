@@ -9,6 +9,7 @@ use onsale_core::stored;
 use super::{Item, Manifest};
 use crate::promotions::memberships::{CardChange, Redating};
 use crate::sale::Sale;
+use crate::sale::parts::Commitments;
 
 const RECORDS_MAX: usize = 1_000;
 
@@ -39,7 +40,7 @@ stored!(Record: id at_ms events orders tickets vouchers card_issuer blocks [723:
 
 impl Sale {
     pub fn import_record(&self, id: u128) -> Option<&Arc<Record>> {
-        self.extensions.imports.iter().find(|it| it.id == id)
+        self.commitments().import_record(id)
     }
 
     pub(super) fn record_import(&mut self, manifest: &Manifest) {
@@ -68,7 +69,10 @@ impl Sale {
     /// Notes the dates that these changes of an import are about to replace.
     pub(crate) fn record_redatings(&mut self, id: u128, cards: &[CardChange]) {
         if let Some(mut record) = self.import_record(id).map(|it| Record::clone(it)) {
-            record.redated.get_or_insert_default().extend(cards.iter().filter_map(|it| self.redating(it)));
+            record
+                .redated
+                .get_or_insert_default()
+                .extend(cards.iter().filter_map(|it| self.member_cards().redating(it)));
             self.put_import_record(record);
         }
     }
@@ -103,5 +107,11 @@ impl Sale {
                 });
             }
         }
+    }
+}
+
+impl<'a> Commitments<'a> {
+    pub(crate) fn import_record(self, id: u128) -> Option<&'a Arc<Record>> {
+        self.imports.iter().find(|it| it.id == id)
     }
 }

@@ -37,7 +37,7 @@ impl Sale {
                 }
             }
             (Step::Decide { is_committed }, ..) => self.decide_import(id, *is_committed)?,
-            (Step::Check, ..) => self.check_import_committed(id)?,
+            (Step::Check, ..) => self.after_sale.header.check_import_committed(id)?,
             // Repeated steps of a committed import succeed, as does an `Apply` with nothing to do.
             (_, Some(true), _) | (Step::Apply, ..) => {}
             _ => return Err(Rejection::ImportAborted),
@@ -53,7 +53,7 @@ impl Sale {
 
     fn begin_import(&mut self, id: u128, event: SaleId, home: SaleId) -> Result<(), Rejection> {
         self.check_no_import()?;
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
 
         self.checks_passed = true;
         self.after_sale.header.imports.current =

@@ -19,6 +19,7 @@ use crate::orders::season_part::SeasonStatus;
 use crate::protocol::{Plan, Refusal, Status};
 use crate::sale::Sale;
 use crate::sale::after_sale::OrderMoney;
+use crate::sale::parts::{Commitments, TicketBook};
 
 /// The reference of a voucher whose import was undone.
 const UNDONE: &str = "import undone";
@@ -47,7 +48,7 @@ impl Part for Undo {
     }
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
-        let Some(mut record) = sale.live_import(self.id).cloned() else { return };
+        let Some(mut record) = sale.commitments().live_import(self.id).cloned() else { return };
         let mut envelopes = Vec::new();
         for order in &record.orders {
             envelopes.extend(sale.withdraw_order(*order, cx.changes));
@@ -98,7 +99,12 @@ impl Sale {
 
     /// Returns the orders that keep an import from being undone.
     pub fn used_orders_of_import(&self, id: u128) -> impl Iterator<Item = OrderId> {
-        self.live_import(id).into_iter().flat_map(|it| &it.orders).copied().filter(|order| self.is_used(*order))
+        self.commitments()
+            .live_import(id)
+            .into_iter()
+            .flat_map(|it| &it.orders)
+            .copied()
+            .filter(|order| self.ticket_book().is_used(*order))
     }
 
     /// Returns the latest status of an attempt to undo an import, and whether this event has finished with it.
@@ -114,7 +120,7 @@ impl Sale {
     pub(crate) fn check_undo_import(&self, id: u128) -> Result<(), Rejection> {
         self.check_no_import()?;
         // Only the organiser knows a gift card's balance, so the caller asks it first.
-        let record = self.live_import(id).filter(|it| it.card_issuer.is_none());
+        let record = self.commitments().live_import(id).filter(|it| it.card_issuer.is_none());
         if record.into_iter().flat_map(|it| &it.vouchers).any(|(key, amount)| self.voucher(*key) != Some(*amount))
             || self.used_orders_of_import(id).next().is_some()
         {
@@ -123,50 +129,10 @@ impl Sale {
         Ok(())
     }
 
-    /// Returns the imports that this event has agreed to undo, while the decision is open.
-    pub(crate) fn imports_being_undone(&self) -> impl Iterator<Item = &Record> {
-        self.protocol().open.values().filter_map(|it| match (&it.plan.work, it.status) {
-            (Work::UndoImport(undo), Status::Prepared) => self.live_import(undo.id),
-            _ => None,
-        })
-    }
-
-    pub(crate) fn check_not_being_undone(&self, order: OrderId) -> Result<(), Rejection> {
-        if self.is_imported(order) && self.imports_being_undone().any(|it| it.orders.binary_search(&order).is_ok()) {
-            return Err(Rejection::ImportUnderWay);
-        }
-        Ok(())
-    }
-
-    fn live_import(&self, id: u128) -> Option<&Record> {
-        self.import_record(id).map(|it| &**it).filter(|it| it.undone_at_ms.is_none())
-    }
-
-    /// Returns whether anything depends on an order. A cancelled one counts only if its tickets live on in another.
-    fn is_used(&self, order: OrderId) -> bool {
-        let Some(record) = self.after_sale_record(order) else {
-            return false;
-        };
-        if !self.is_paid(order) {
-            return !record.exchanges.is_empty()
-                || record.rebooked.iter().any(|it| it.reversal.is_some())
-                || self.reversals(order).iter().any(|it| it.resale_profit.is_some());
-        }
-        let number = self.orders.get(order).map_or(0, |it| it.sold.index());
-        let places = (0..=u16::MAX).take(self.issued_ticket_count(order) as usize);
-        let mut tickets = places.filter_map(|place| self.ticket_record(TicketNumber { order: number, place }));
-        tickets.any(|it| it.has_entered() || it.is_given || it.offer.is_some())
-            || !self.reversals(order).is_empty()
-            || !record.invoices.is_empty()
-            || !record.referral.is_empty()
-            || record.lease.is_some()
-            || self.is_linked_order(order)
-    }
-
     /// Ends an imported order, and returns the numbers of the envelopes to erase.
     fn withdraw_order(&mut self, order: OrderId, changes: &mut Vec<Change>) -> Vec<u32> {
         let mut envelopes = Vec::new();
-        if self.is_used(order) {
+        if self.ticket_book().is_used(order) {
             // A refund by staff or an offline scan has arrived since the vote. It stays on record.
             let _already_ended = self.void_tickets(order, &[], changes);
         } else if self.is_imported(order)
@@ -183,7 +149,7 @@ impl Sale {
             self.change_after_sale_record(order, |record| {
                 (record.funds, record.imported, record.contact) = (Vec::new(), Some(Box::default()), erased);
             });
-            self.put_money(order, OrderMoney::default());
+            self.edit_orders().put_money(order, OrderMoney::default());
             envelopes.extend(self.vault.of_order(order));
         }
         if let Some(mut season) = self.season(order).filter(|_| !self.is_paid(order)).cloned()
@@ -210,5 +176,51 @@ impl Sale {
         let mut seats = Vec::from_iter(self.places_of(&SeatRuns::from_slice(seats)));
         seats.retain(is_kept);
         let _none_left = self.unblock_seats(&seats, changes);
+    }
+}
+
+impl<'a> Commitments<'a> {
+    /// Returns the imports that this event has agreed to undo, while the decision is open.
+    pub(crate) fn imports_being_undone(self) -> impl Iterator<Item = &'a Record> {
+        self.protocol.open.values().filter_map(move |it| match (&it.plan.work, it.status) {
+            (Work::UndoImport(undo), Status::Prepared) => self.live_import(undo.id),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn check_not_being_undone(self, order: OrderId) -> Result<(), Rejection> {
+        if self.book.is_imported(order) && self.imports_being_undone().any(|it| it.orders.binary_search(&order).is_ok())
+        {
+            return Err(Rejection::ImportUnderWay);
+        }
+        Ok(())
+    }
+
+    fn live_import(self, id: u128) -> Option<&'a Record> {
+        self.import_record(id).map(|it| &**it).filter(|it| it.undone_at_ms.is_none())
+    }
+}
+
+impl TicketBook<'_> {
+    /// Returns whether anything depends on an order. A cancelled one counts only if its tickets live on in another.
+    fn is_used(self, order: OrderId) -> bool {
+        let Some(record) = self.book.after_sale_record(order) else {
+            return false;
+        };
+        if !self.book.is_paid(order) {
+            return !record.exchanges.is_empty()
+                || record.rebooked.iter().any(|it| it.reversal.is_some())
+                || self.book.reversals(order).iter().any(|it| it.resale_profit.is_some());
+        }
+        let number = self.book.orders.get(order).map_or(0, |it| it.sold.index());
+        let places = (0..=u16::MAX).take(self.book.issued_ticket_count(order) as usize);
+        let mut tickets =
+            places.filter_map(|place| self.book.ticket_records.get(TicketNumber { order: number, place }));
+        tickets.any(|it| it.has_entered() || it.is_given || it.offer.is_some())
+            || !self.book.reversals(order).is_empty()
+            || !record.invoices.is_empty()
+            || !record.referral.is_empty()
+            || record.lease.is_some()
+            || self.is_linked_order(order)
     }
 }

@@ -22,11 +22,11 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         let record = self.import_record(id).filter(|it| it.events.contains(&event)).ok_or(Rejection::UnknownOrder)?;
-        if self.imports_being_undone().any(|it| it.id == id) {
+        if self.commitments().imports_being_undone().any(|it| it.id == id) {
             return success();
         }
         self.check_undo_import(id)?;
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
 
         let orders = record.orders.iter().take(NAMED_ORDERS_MAX).copied().collect();
         let mut participants = record.events.clone();

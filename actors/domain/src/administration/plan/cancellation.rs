@@ -20,6 +20,7 @@ use crate::orders::tickets::Filter;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Reversal, ReversalReason};
+use crate::sale::parts::{OrderBook, Seats, TicketBook};
 
 /// What `SetSectionStatus` would affect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,7 +48,7 @@ impl Sale {
     ) -> Result<StatusPreview, Rejection> {
         let changed = self.check_section_status(sections, status, keeps_passes)?;
         let filter = |section| changed.get(&section) == Some(&status);
-        let (orders, holds) = self.owners_in(&filter);
+        let (orders, holds) = self.order_book().owners_in(&filter);
         let (is_cancelled, mut lost) = (status == SectionStatus::Cancelled, BTreeSet::new());
         // Each order's number of tickets, and the positions of those that are refunded.
         let mut affected = BTreeMap::<OrderId, (usize, Vec<u16>)>::new();
@@ -57,11 +58,12 @@ impl Sale {
                     lost.extend(removal.tickets.iter().map(|it| it.number));
                     (removal.tickets.len(), removal.places())
                 }
-                None => (self.tickets_in_sections(order, &filter).len(), Vec::new()),
+                None => (self.ticket_book().tickets_in_sections(order, &filter).len(), Vec::new()),
             };
             affected.insert(order, row);
         }
-        for (is_used, add_on) in self.surplus_add_ons_without(&lost).into_iter().filter(|_| is_cancelled) {
+        for (is_used, add_on) in self.ticket_book().surplus_add_ons_without(&lost).into_iter().filter(|_| is_cancelled)
+        {
             let (count, places) = affected.entry(add_on.order).or_default();
             *count = count.saturating_add(1);
             places.extend((!is_used).then_some(add_on.number.place));
@@ -83,15 +85,19 @@ impl Sale {
     /// Queues the refund of every order that has a ticket in a cancelled section.
     pub fn queue_cancelled_orders(&mut self) {
         if self.has_cancelled_sections {
-            let (orders, _) = self.owners_in(&self.cancelled());
+            let (orders, _) = self.order_book().owners_in(&self.extensions.plan.cancelled());
             self.plan_mut().to_refund = orders.into_iter().collect();
         }
     }
 
     /// Returns the cancelled days of a pass that is still valid.
     pub fn cancelled_days(&self, pass: u16) -> impl Iterator<Item = u16> {
-        let kept = self.inventory().passes.iter().filter(move |it| it.section == pass && !self.cancelled()(pass));
-        kept.flat_map(|it| it.includes.iter().copied()).filter(|day| self.cancelled()(*day))
+        let kept = self
+            .inventory()
+            .passes
+            .iter()
+            .filter(move |it| it.section == pass && !self.extensions.plan.cancelled()(pass));
+        kept.flat_map(|it| it.includes.iter().copied()).filter(|day| self.extensions.plan.cancelled()(*day))
     }
 
     /// Notifies the buyers and holders of the passes that stay valid without one of the `changed` sections.
@@ -102,41 +108,18 @@ impl Sale {
             return;
         }
         let filter = |section: u16| passes.contains(&section);
-        let (orders, _) = self.owners_in(&filter);
+        let (orders, _) = self.order_book().owners_in(&filter);
         for order in orders {
             self.notify(order, OutboxTopic::PassShortened);
-            let tickets = self.tickets_in_sections(order, &filter);
+            let tickets = self.ticket_book().tickets_in_sections(order, &filter);
             self.notify_recipients(order, &tickets, |place| OutboxTopic::GiftCancelled { place });
         }
-    }
-
-    fn has_ticket_in(&self, places: &SeatRuns, filter: Filter<'_>) -> bool {
-        places.as_slice().iter().map(|run| run.section).filter(|it| filter(*it)).any(|section| {
-            self.seating.primary_places(places).as_slice().iter().any(|run| run.section == section)
-                || self.seating.trip_in(section, self.seating.trip_of(places)).is_some()
-        })
-    }
-
-    fn owners_in(&self, filter: Filter<'_>) -> (Vec<OrderId>, Vec<HoldId>) {
-        let (mut orders, mut holds) = (Vec::new(), Vec::new());
-        for (owner, places, state) in self.seating.owners() {
-            match owner {
-                _ if state == SeatState::Free || !self.has_ticket_in(places, filter) => {}
-                Owner::Order(number) => orders.extend(self.nth_order(number.index())),
-                Owner::Hold(id) => holds.push(id),
-            }
-        }
-        (orders, holds)
-    }
-
-    fn tickets_in_sections(&self, order: OrderId, filter: Filter<'_>) -> Vec<Ticket> {
-        self.tickets(order).into_iter().flatten().filter(|it| self.is_ticket_in(it, filter)).collect()
     }
 
     /// Plans the full refund of an order's tickets in the sections, with the add-ons that need them.
     fn plan_refund(&self, order: OrderId, filter: Filter<'_>) -> Option<Removal> {
         let (mut lost, others): (Vec<Ticket>, Vec<Ticket>) =
-            self.tickets(order).into_iter().flatten().partition(|it| self.is_ticket_in(it, filter));
+            self.tickets(order).into_iter().flatten().partition(|it| self.seats().is_ticket_in(it, filter));
         let plan = |tickets: &[Ticket]| {
             let places = Vec::from_iter(tickets.iter().map(|it| it.number.place));
             self.check_take_back(order, &places)
@@ -156,11 +139,11 @@ impl Sale {
 
     /// Releases the holds with a cancelled ticket. A pinned one is refunded if its transaction makes it an order.
     pub(crate) fn release_cancelled_holds(&mut self, changes: &mut Vec<Change>) {
-        let (_, holds) = self.owners_in(&self.cancelled());
+        let (_, holds) = self.order_book().owners_in(&self.extensions.plan.cancelled());
         for id in holds {
             let hold = self.hold(id).filter(|it| it.deadline_ms != PINNED_MS);
             let Some(Ok(held)) = hold.map(|it| self.seating.check_hold(id, it.partner)) else { continue };
-            if let Some(order) = self.awaited_basket(id) {
+            if let Some(order) = self.commitments().awaited_basket(id) {
                 self.notify_payer(order, SlowPaymentStage::Cancelled);
                 self.withdraw_from_basket(order);
                 continue;
@@ -178,7 +161,9 @@ impl Sale {
     pub(crate) fn queue_late_orders(&mut self, first_change: usize, changes: &[Change]) {
         for change in changes.iter().skip(first_change) {
             if let Fact::OrderPlaced { order, .. } = change.fact
-                && self.order(order).is_some_and(|it| self.has_ticket_in(&it.seats, &self.cancelled()))
+                && self
+                    .order(order)
+                    .is_some_and(|it| self.seats().has_ticket_in(&it.seats, &self.extensions.plan.cancelled()))
             {
                 self.plan_mut().to_refund.insert(order);
             }
@@ -190,7 +175,11 @@ impl Sale {
     pub(crate) fn due_section_refunds(&self) -> impl Iterator<Item = OrderId> {
         self.extensions.plan.to_refund.iter().copied().filter(|order| {
             self.check_unleased(*order).is_ok()
-                || self.tickets(*order).into_iter().flatten().all(|it| self.is_ticket_in(&it, &self.cancelled()))
+                || self
+                    .tickets(*order)
+                    .into_iter()
+                    .flatten()
+                    .all(|it| self.seats().is_ticket_in(&it, &self.extensions.plan.cancelled()))
         })
     }
 
@@ -202,7 +191,7 @@ impl Sale {
                 continue;
             }
             self.force_lease_end(order, changes);
-            let Some(removal) = self.plan_refund(order, &self.cancelled()) else { continue };
+            let Some(removal) = self.plan_refund(order, &self.extensions.plan.cancelled()) else { continue };
             self.notify_recipients(order, &removal.tickets, |place| OutboxTopic::GiftCancelled { place });
             let now_ms = self.now_ms;
             self.plan_mut().refunded.insert((order, now_ms));
@@ -215,9 +204,38 @@ impl Sale {
 
     pub(crate) fn check_cancelled_sections(&self, claim: &mut InvariantReporter<'_>) {
         if self.has_cancelled_sections && !self.is_event_cancelled() {
-            let (mut orders, _) = self.owners_in(&self.cancelled());
+            let (mut orders, _) = self.order_book().owners_in(&self.extensions.plan.cancelled());
             orders.retain(|order| !self.extensions.plan.to_refund.contains(order));
             claim("tickets of cancelled sections await a refund", orders.is_empty(), format!("{orders:?}"));
         }
+    }
+}
+
+impl Seats<'_> {
+    fn has_ticket_in(self, places: &SeatRuns, filter: Filter<'_>) -> bool {
+        places.as_slice().iter().map(|run| run.section).filter(|it| filter(*it)).any(|section| {
+            self.seating.primary_places(places).as_slice().iter().any(|run| run.section == section)
+                || self.seating.trip_in(section, self.seating.trip_of(places)).is_some()
+        })
+    }
+}
+
+impl OrderBook<'_> {
+    fn owners_in(self, filter: Filter<'_>) -> (Vec<OrderId>, Vec<HoldId>) {
+        let (mut orders, mut holds) = (Vec::new(), Vec::new());
+        for (owner, places, state) in self.seating.owners() {
+            match owner {
+                _ if state == SeatState::Free || !self.seats().has_ticket_in(places, filter) => {}
+                Owner::Order(number) => orders.extend(self.orders.nth(number.index())),
+                Owner::Hold(id) => holds.push(id),
+            }
+        }
+        (orders, holds)
+    }
+}
+
+impl TicketBook<'_> {
+    fn tickets_in_sections(self, order: OrderId, filter: Filter<'_>) -> Vec<Ticket> {
+        self.tickets(order).into_iter().flatten().filter(|it| self.book.seats().is_ticket_in(it, filter)).collect()
     }
 }

@@ -109,7 +109,7 @@ impl Sale {
         if moves.announcement.replaces != self.directory_version() {
             return Err(Rejection::PlanChanged);
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         let new = NewHall {
             venue: &revision.venue,
             leaving: revision.retired_sections.iter().copied().collect(),
@@ -138,7 +138,7 @@ impl Sale {
             is_wheelchair: hall.is_wheelchair(bought),
             is_worse: false,
             bought,
-            category: self.category_at(bought, priced_ms),
+            category: self.catalogue().category_at(bought, priced_ms),
         };
         let orders = self.orders.records().filter_map(|(id, record)| {
             let sold = self.seating.sold(record.sold).filter(|it| is_affected(&it.seats))?;
@@ -151,7 +151,9 @@ impl Sale {
                 order_number: Some(record.sold.index()),
                 hold: record.hold,
                 tickets: Vec::from_iter(
-                    tickets.iter().map(|it| ticket(it.number.place, it.place, self.bought_place(it), priced_ms)),
+                    tickets
+                        .iter()
+                        .map(|it| ticket(it.number.place, it.place, self.order_book().bought_place(it), priced_ms)),
                 ),
                 is_split: false,
                 obstacle: is_stuck(&sold.seats).or(leased).or((!is_listed).then_some(Obstacle::Incomplete)),

@@ -17,6 +17,7 @@ use super::{Conflicts, PlanRevision};
 use crate::command::service::{CommandResult, success};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
+use crate::sale::parts::Catalogue;
 
 impl Sale {
     /// Returns the orders and holds because of which `RevisePlan` would be refused.
@@ -61,7 +62,7 @@ impl Sale {
 
     fn prepare_revision(&self, revision: &PlanRevision) -> Result<(RevisedSeating, Vec<Party>), Rejection> {
         self.check_revised_terms(revision)?;
-        let retired = self.check_revised_venue(revision)?;
+        let retired = self.catalogue().check_revised_venue(revision)?;
         let policy = revision.policy.as_ref().map_or(self.policy(), |it| &it.policy);
         let parties = self.plan_move(revision)?;
         let seating = self.seating.refit(
@@ -69,14 +70,14 @@ impl Sale {
             &policy.inventory,
             retired,
             &revision.blocked,
-            &self.places_after_move(&parties),
+            &self.order_book().places_after_move(&parties),
         )?;
         Ok((seating, parties))
     }
 
     /// Checks that the revision is based on the current state, and that the prices and the policy will be accepted.
     fn check_revised_terms(&self, revision: &PlanRevision) -> Result<(), Rejection> {
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         self.check_no_import()?;
         let (prices, policy) = (revision.prices.as_ref(), revision.policy.as_ref());
         let (version, current) = self.price_list().unzip();
@@ -96,43 +97,12 @@ impl Sale {
         }
     }
 
-    /// Checks that no index is lost or reused, and returns the seats to retire.
-    fn check_revised_venue(&self, revision: &PlanRevision) -> Result<Vec<SeatRef>, Rejection> {
-        use SectionPlan::{General, Seated};
-        let (old, new) = (&self.venue.sections, &revision.venue.sections);
-        let seats = |rows: &[RowPlan]| rows.iter().map(|row| row.seats.len()).sum::<usize>();
-        let is_kept = |pair: (&SectionPlan, &SectionPlan)| match pair {
-            (Seated { rows: old, .. }, Seated { rows, .. }) => seats(old) <= seats(rows),
-            (General { .. }, General { .. }) => true,
-            _ => false,
-        };
-        if new.len() < old.len() || !old.iter().zip(new).all(is_kept) {
-            return Err(Rejection::RulesInvalid);
-        }
-        let mut sections = revision.retired_sections.clone();
-        sections.extend(self.extensions.plan.sections(SectionStatus::Retired));
-        sections.sort_unstable();
-        sections.dedup();
-        let mut retired = revision.retired_seats.clone();
-        for section in sections {
-            match new.get(usize::from(section)) {
-                Some(Seated { rows, .. }) => {
-                    retired.extend((0..seats(rows) as u32).map(|seat| SeatRef { section, seat }))
-                }
-                Some(General { capacity: 0, .. }) => {}
-                Some(General { .. }) => return Err(Rejection::RulesInvalid),
-                None => return Err(Rejection::UnknownSection { section }),
-            }
-        }
-        Ok(retired)
-    }
-
     fn install_seating(&mut self, revision: &PlanRevision, seating: RevisedSeating, changes: &mut Vec<Change>) {
         let (retired, changed) = (seating.retired().to_vec(), self.seating.changed_owners(&seating));
-        let (mut categories, places_before) = (self.categories_in_use(), self.seating.seats_total());
+        let (mut categories, places_before) = (self.catalogue().categories_in_use(), self.seating.seats_total());
         self.seating.install(seating);
         self.venue = Arc::new(revision.venue.clone());
-        categories.retain(|place, category| self.category(*place) != *category);
+        categories.retain(|place, category| self.catalogue().category(*place) != *category);
         let (now_ms, places) = (self.now_ms, self.seating.seats_total().max(places_before));
         let version = revision.replaces.saturating_add(1);
         let plan = self.plan_mut();
@@ -161,9 +131,45 @@ impl Sale {
             }
         }
     }
+}
 
-    fn categories_in_use(&self) -> BTreeMap<SeatRef, u16> {
+impl Catalogue<'_> {
+    /// Checks that no index is lost or reused, and returns the seats to retire.
+    fn check_revised_venue(self, revision: &PlanRevision) -> Result<Vec<SeatRef>, Rejection> {
+        use SectionPlan::{General, Seated};
+        let (old, new) = (&self.venue.sections, &revision.venue.sections);
+        let seats = |rows: &[RowPlan]| rows.iter().map(|row| row.seats.len()).sum::<usize>();
+        let is_kept = |pair: (&SectionPlan, &SectionPlan)| match pair {
+            (Seated { rows: old, .. }, Seated { rows, .. }) => seats(old) <= seats(rows),
+            (General { .. }, General { .. }) => true,
+            _ => false,
+        };
+        if new.len() < old.len() || !old.iter().zip(new).all(is_kept) {
+            return Err(Rejection::RulesInvalid);
+        }
+        let mut sections = revision.retired_sections.clone();
+        sections.extend(self.plan.sections(SectionStatus::Retired));
+        sections.sort_unstable();
+        sections.dedup();
+        let mut retired = revision.retired_seats.clone();
+        for section in sections {
+            match new.get(usize::from(section)) {
+                Some(Seated { rows, .. }) => {
+                    retired.extend((0..seats(rows) as u32).map(|seat| SeatRef { section, seat }))
+                }
+                Some(General { capacity: 0, .. }) => {}
+                Some(General { .. }) => return Err(Rejection::RulesInvalid),
+                None => return Err(Rejection::UnknownSection { section }),
+            }
+        }
+        Ok(retired)
+    }
+
+    fn categories_in_use(self) -> BTreeMap<SeatRef, u16> {
         let taken = self.seating.owners().filter(|(.., state)| *state != SeatState::Free);
-        taken.flat_map(|(_, places, _)| self.places_of(places)).map(|place| (place, self.category(place))).collect()
+        taken
+            .flat_map(|(_, places, _)| self.seats().places_of(places))
+            .map(|place| (place, self.category(place)))
+            .collect()
     }
 }

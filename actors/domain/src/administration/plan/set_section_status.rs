@@ -47,7 +47,7 @@ impl Sale {
         keeps_passes: bool,
     ) -> Result<BTreeMap<u16, SectionStatus>, Rejection> {
         use SectionStatus::{Cancelled, Closed, Retired};
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         if status == Retired {
             return Err(Rejection::RulesInvalid);
         }
@@ -58,7 +58,7 @@ impl Sale {
         let mut changed = BTreeMap::from_iter(named.iter().map(|it| (*it, status)));
         if status == Cancelled {
             self.check_no_import()?;
-            self.check_not_gift_cards()?;
+            self.stored_value().check_not_gift_cards()?;
             let remains = |day: &u16| !named.contains(day) && self.section_status(*day) < Cancelled;
             let is_lost = |day: &u16| named.contains(day) && self.section_status(*day) < Cancelled;
             for pass in self.inventory().passes.iter().filter(|it| it.includes.iter().any(is_lost)) {

@@ -28,7 +28,7 @@ impl Sale {
         {
             return Err(Rejection::RulesInvalid);
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         let old = table.all.get(&change.series).cloned().unwrap_or_else(|| Series {
             details: Arc::new(SeriesDetails {
                 series: change.series,

@@ -10,6 +10,7 @@ use onsale_core::rejection::Rejection;
 
 use super::SaleAction;
 use crate::sale::Sale;
+use crate::sale::parts::{Catalogue, Pricing};
 
 impl Sale {
     /// Rejects explicitly requested places that no gate would admit. Otherwise calls `decide` with a request whose
@@ -24,7 +25,7 @@ impl Sale {
     ) -> Result<T, Rejection> {
         self.check_on_sale(action, [], now_ms)?;
         // If the ticket types are invalid, let `decide` produce pricing's own rejection.
-        let Some(kinds) = self.requested_types(params) else {
+        let Some(kinds) = self.pricing().requested_types(params) else {
             return decide(self, params);
         };
         let check = |kind: &str, section: u16| {
@@ -55,7 +56,7 @@ impl Sale {
                         remaining_sections.split_off(..usize::from(*section_count)).ok_or(Rejection::EmptyHold)?;
                     line_kinds.sort_unstable();
                     line_kinds.dedup();
-                    let open = self.filter_sections(wanted, |section| {
+                    let open = self.catalogue().filter_sections(wanted, |section| {
                         line_kinds.iter().try_for_each(|kind| check(kind, section))
                     })?;
                     *section_count = open.len() as u16;
@@ -67,10 +68,12 @@ impl Sale {
         let (lines, sections) = (&lines, &sections);
         decide(self, &PlaceHold { lines, sections, ..*params })
     }
+}
 
+impl<'a> Pricing<'a> {
     /// Returns the type of each ticket, or an empty list if the event has no prices. Returns `None` if pricing will
     /// reject the request.
-    fn requested_types(&self, params: &PlaceHold<'_>) -> Option<Vec<&str>> {
+    fn requested_types(self, params: &PlaceHold<'_>) -> Option<Vec<&'a str>> {
         let Some(prices) = self.orders.prices() else {
             return Some(Vec::new());
         };
@@ -86,10 +89,12 @@ impl Sale {
         let id = |kind: u16| Some(list.types.get(usize::from(kind))?.id.as_str());
         kinds.into_iter().map(id).collect()
     }
+}
 
+impl Catalogue<'_> {
     /// Filters `wanted` to the sections that pass `check`. An empty list means all seated sections.
     fn filter_sections(
-        &self,
+        self,
         wanted: &[u16],
         check: impl Fn(u16) -> Result<(), Rejection>,
     ) -> Result<Vec<u16>, Rejection> {

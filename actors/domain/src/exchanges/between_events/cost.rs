@@ -46,7 +46,7 @@ impl Sale {
         Ok(Basis {
             channel: old.order.channel,
             worth: old.worth,
-            goodwill: self.goodwill_share(&old, price.total),
+            goodwill: self.order_book().goodwill_share(&old, price.total),
             discounts,
             waives_fees: price.tickets.iter().any(|it| it.marks.waives_fees),
             waives_order_fee: price.tickets.iter().any(|it| it.marks.waives_order_fee),

@@ -14,6 +14,7 @@ use crate::protocol::Finding;
 use crate::protocol::orphans::Link;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// Ancestors matter only if a loss of data spans all the exchanges since.
 const ANCESTORS_MAX: usize = 32;
@@ -56,7 +57,7 @@ impl Sale {
         if tickets().filter_map(|it| self.ticket_ends_ms(it)).any(|end_ms| end_ms <= at_ms) {
             returns = Some(ReturnPolicy::default());
         }
-        let first @ (_, first_order) = (exchange.old_event, self.first_order(order));
+        let first @ (_, first_order) = (exchange.old_event, self.order_book().first_order(order));
         let starts_ms = tickets().map(|it| self.ticket_starts_ms(it)).min();
         let referral = self.after_sale_record(order).map(|it| it.referral.clone());
         let earlier =
@@ -68,15 +69,15 @@ impl Sale {
             seller: old.order.partner,
             buyer: old.order.buyer,
             basis: self.exchange_basis(order, &exchange.trade_in.places)?,
-            credits: self.credits(old, exchange.trade_in.credit),
+            credits: self.order_book().credits(old, exchange.trade_in.credit),
             method: self.counter_method(order),
             returns,
             starts_ms: starts_ms.unwrap_or(0),
-            notice_ms: tickets().filter_map(|it| self.notice_ms(it)).min(),
+            notice_ms: tickets().filter_map(|it| self.order_book().notice_ms(it)).min(),
             referral: referral.unwrap_or_default(),
             email_changes: self.after_sale_record(order).map_or(0, |it| it.email_changes),
             is_imported: self.is_imported(order),
-            taken_elsewhere: self.collected_by_other_counters(order),
+            taken_elsewhere: self.order_book().collected_by_other_counters(order),
             link_terms: self.link_terms(order),
         })
     }
@@ -94,10 +95,6 @@ impl Sale {
         }))
     }
 
-    pub(super) fn credits(&self, old: &Removal, credit: i64) -> Vec<(SourceKind, i64)> {
-        Vec::from_iter(self.credited_funds(old, credit).into_iter().map(|it| (self.source_kind(it.source), it.amount)))
-    }
-
     /// Records the inherited terms of a new order, before it is posted.
     pub(super) fn inherit(&mut self, order: OrderId, work: &ExchangeWork) {
         let old = &work.inheritance;
@@ -112,7 +109,7 @@ impl Sale {
             let delayed = (old.starts_ms < self.ticket_starts_ms(ticket)).then_some(left_ms);
             Some((ticket.number.place, delayed.into_iter().chain(old.notice_ms).min()?))
         }));
-        self.change_lineage(order, |it| it.notices_ms = notices_ms);
+        self.edit_orders().change_lineage(order, |it| it.notices_ms = notices_ms);
         if let Some(terms) = &old.link_terms {
             self.keep_link_terms(order, terms);
         }
@@ -122,5 +119,11 @@ impl Sale {
             record.imported = old.is_imported.then(Box::default);
             record.taken_elsewhere = old.taken_elsewhere;
         });
+    }
+}
+
+impl OrderBook<'_> {
+    pub(super) fn credits(self, old: &Removal, credit: i64) -> Vec<(SourceKind, i64)> {
+        Vec::from_iter(self.credited_funds(old, credit).into_iter().map(|it| (self.source_kind(it.source), it.amount)))
     }
 }

@@ -20,6 +20,7 @@ use crate::orders::till::Purpose;
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::{Contacts, OrderBook, Seats};
 use crate::tickets::TicketDetails;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -33,13 +34,13 @@ impl Sale {
     pub(crate) fn check_exchange_cart(&self, exchange: &Exchange) -> Result<(CheckedHold, NewOrder), Rejection> {
         let (hold, price) = (exchange.hold, exchange.price);
         let TradeIn { new_order: order, total, credit, .. } = exchange.trade_in;
-        let held = self.check_own_cart(exchange)?;
+        let held = self.contacts().check_own_cart(exchange)?;
         self.check_checkout(held.hold())?;
         self.orders.check_no_open_payment(hold)?;
         self.check_unclaimed(order)?;
-        let new = self.check_exchange_order(exchange)?;
+        let new = self.order_book().check_exchange_order(exchange)?;
         check_even(exchange.ticket_types.len() as u32, self.seating.tickets_in(&held.hold().seats))?;
-        if price.currency != self.currency() {
+        if price.currency != self.pricing().currency() {
             return Err(Rejection::AnotherCurrency);
         }
         let cost = self.price_of_hold(hold).map_or(0, |it| it.price.total);
@@ -49,35 +50,12 @@ impl Sale {
         Ok((held, new))
     }
 
-    fn check_own_cart(&self, exchange: &Exchange) -> Result<CheckedHold, Rejection> {
-        let (hold, partner) = (exchange.hold, exchange.seller);
-        // Unlike a sale, an exchange cannot take another seller's reservation.
-        let own = self.seating.check_hold(hold, partner)?;
-        if exchange.by_buyer && own.hold().deadline_ms != PINNED_MS {
-            self.orders.check_no_open_payment(hold)?;
-            return Ok(own);
-        }
-        self.check_cart(hold, partner)
-    }
-
-    /// Checks that the new order's ID is unused, except by the payment of the difference.
-    fn check_exchange_order(&self, exchange: &Exchange) -> Result<NewOrder, Rejection> {
-        let order = exchange.trade_in.new_order;
-        if self.is_prepaid(exchange) { self.orders.check_unplaced(order) } else { self.orders.check_new(order) }
-    }
-
-    fn is_prepaid(&self, exchange: &Exchange) -> bool {
-        let order = exchange.trade_in.new_order;
-        let paid = self.payment(order).map(|it| (it.hold, it.money.amount));
-        exchange.by_buyer && self.parked(order).is_some() && paid == Some((exchange.hold, exchange.due()))
-    }
-
     pub(super) fn cart_of(&self, work: &ExchangeWork) -> Option<Cart> {
         let id = work.exchange.hold;
         let hold = self.seating.hold(id)?;
         Some(Cart {
             has_old_discount: self.cost_of_cart(id, &work.inheritance.basis).has_old_discount,
-            is_prepaid: self.is_prepaid(&work.exchange),
+            is_prepaid: self.order_book().is_prepaid(&work.exchange),
             buyer: hold.buyer,
             channel: hold.channel,
             deadline_ms: hold.deadline_ms,
@@ -96,29 +74,24 @@ impl Sale {
             return Err(Rejection::AmountNotAllowed { most: cost.payable.unsigned_abs() });
         }
         // A failed group purchase is refunded in full, which would bypass the refund tiers.
-        if cost.price.is_some_and(|price| self.needs_group(&price)) {
+        if cost.price.is_some_and(|price| self.order_terms().needs_group(&price)) {
             return Err(Rejection::GroupOpen);
         }
         // A restore may have lost the payment that a buyer's request waited for.
-        if work.exchange.by_buyer && work.exchange.due() > 0 && !self.is_prepaid(&work.exchange) {
+        if work.exchange.by_buyer && work.exchange.due() > 0 && !self.order_book().is_prepaid(&work.exchange) {
             return Err(Rejection::UnknownPayment);
         }
         self.move_deadline(held, PINNED_MS, changes);
         Ok(())
     }
 
-    pub(crate) fn pinned_cart(&self, exchange: &Exchange) -> Option<CheckedHold> {
-        let held = self.seating.check_hold(exchange.hold, exchange.seller).ok();
-        held.filter(|it| it.hold().deadline_ms == PINNED_MS)
-    }
-
     /// Gives the cart and any payment for it back, and removes the personal data that waited with it.
     pub(super) fn unpin_cart(&mut self, work: &ExchangeWork, changes: &mut Vec<Change>) {
         self.drop_exchange_people(&work.exchange);
-        if self.is_prepaid(&work.exchange) {
+        if self.order_book().is_prepaid(&work.exchange) {
             self.refund_parked(work.exchange.trade_in.new_order);
         }
-        if let Some(held) = self.pinned_cart(&work.exchange) {
+        if let Some(held) = self.seats().pinned_cart(&work.exchange) {
             // The deadline may have passed meanwhile, and that of a live hold must be in the future.
             let deadline_ms = work.cart.as_ref().map_or(0, |it| it.deadline_ms.min(TIME_MAX_MS));
             self.move_deadline(held, deadline_ms.max(self.now_ms.saturating_add(1)), changes);
@@ -134,15 +107,15 @@ impl Sale {
     ) -> Result<(), Rejection> {
         let (exchange, order) = (&work.exchange, work.exchange.trade_in.new_order);
         // If the payment of the difference is lost, the provider reports it again, and it is refunded.
-        if work.cart.as_ref().is_some_and(|it| it.is_prepaid) && !self.is_prepaid(exchange) {
+        if work.cart.as_ref().is_some_and(|it| it.is_prepaid) && !self.order_book().is_prepaid(exchange) {
             return Err(Rejection::UnknownPayment);
         }
-        let new = self.check_exchange_order(exchange).inspect_err(|_| {
+        let new = self.order_book().check_exchange_order(exchange).inspect_err(|_| {
             if state == CartState::Pinned {
                 self.unpin_cart(work, changes);
             }
         })?;
-        let held = match self.pinned_cart(exchange).filter(|_| state == CartState::Pinned) {
+        let held = match self.seats().pinned_cart(exchange).filter(|_| state == CartState::Pinned) {
             Some(held) => held,
             None => self.hold_cart_again(work, changes)?,
         };
@@ -169,45 +142,22 @@ impl Sale {
         let Exchange { hold: id, seller, .. } = work.exchange;
         let cart = work.cart.as_ref().ok_or(Rejection::UnknownHold)?;
         if let Some(found) = self.cart_of(work) {
-            let held = self.check_own_cart(&work.exchange)?;
+            let held = self.contacts().check_own_cart(&work.exchange)?;
             if found.seats == cart.seats && found.price == cart.price {
                 return Ok(held);
             }
             self.release_held(held, changes);
         }
         let hold = self.transient_hold(id, cart.buyer, seller, cart.channel);
-        let places = self.check_exact_seats(&hold, &cart.seats)?;
+        let places = self.seats().check_exact_seats(&hold, &cart.seats)?;
         self.seating.check_valid_combination(&places)?;
-        let price = self.check_lost_price(&work.exchange, cart, &places)?;
+        let price = self.order_book().check_lost_price(&work.exchange, cart, &places)?;
         let held = self
             .with_house_seats(&places, changes, |sale, changes| sale.hold_exact_seats(hold, &places, None, changes))?;
         if let Some((prices, price)) = self.orders.prices_mut().zip(price) {
             prices.reserve(price, id, self.seating.buyer(seller, cart.buyer));
         }
         Ok(held)
-    }
-
-    /// Checks that the price list of a lost cart has survived, and that its discounts are still available.
-    fn check_lost_price(
-        &self,
-        exchange: &Exchange,
-        cart: &Cart,
-        places: &SeatRuns,
-    ) -> Result<Option<NewPrice>, Rejection> {
-        if cart.price.is_none() && self.orders.prices().is_none() {
-            return Ok(None);
-        }
-        let price = self.orders.prices().zip(cart.price.as_ref()).and_then(|(prices, price)| {
-            let mut listed = price.clone();
-            prices.list(price.version)?.list.recompute_totals(&mut listed, cart.channel);
-            // Complimentary tickets have no fees.
-            let fits = (listed == *price || price.total == 0)
-                && prices.is_valid(price)
-                && exchange.price.currency == self.currency()
-                && price.tickets.len() == self.seating.tickets_in(places) as usize;
-            fits.then(|| prices.check_late(price, self.seating.buyer(exchange.seller, cart.buyer)))?
-        });
-        price.map(Some).ok_or(Rejection::NoPrices)
     }
 
     /// Gives the cart to the purchase's seller, buyer and channel, at the price for that channel.
@@ -236,7 +186,7 @@ impl Sale {
         let (exchange, partner) = (&work.exchange, work.inheritance.seller);
         let [old, own @ (_, order)] = exchange.links();
         let held = self.adopt_cart(work, held)?;
-        let charge = self.charge_of(FundSource::Payment { order });
+        let charge = self.order_book().charge_of(FundSource::Payment { order });
         let reference = charge.map_or(&exchange.payment, |it| &it.reference).clone();
         self.place_order(held, order, new, &reference, changes);
         self.take_reservation_contact(exchange.hold);
@@ -263,7 +213,7 @@ impl Sale {
     /// Removes the personal data of a failed exchange, except for a contact that must hear of a refund.
     pub(super) fn drop_exchange_people(&mut self, exchange: &Exchange) {
         let order = exchange.trade_in.new_order;
-        if self.is_charged_without_order(order) {
+        if self.commitments().is_charged_without_order(order) {
             self.take_checkout(order, |_, entry| matches!(entry.origin, Origin::Checkout { place: Some(_), .. }));
         } else {
             self.take_exchange_people(exchange);
@@ -324,5 +274,62 @@ impl Sale {
         }
         self.post(Cause::Return, order);
         true
+    }
+}
+
+impl Contacts<'_> {
+    fn check_own_cart(self, exchange: &Exchange) -> Result<CheckedHold, Rejection> {
+        let (hold, partner) = (exchange.hold, exchange.seller);
+        // Unlike a sale, an exchange cannot take another seller's reservation.
+        let own = self.book.seating.check_hold(hold, partner)?;
+        if exchange.by_buyer && own.hold().deadline_ms != PINNED_MS {
+            self.book.orders.check_no_open_payment(hold)?;
+            return Ok(own);
+        }
+        self.check_cart(hold, partner)
+    }
+}
+
+impl OrderBook<'_> {
+    /// Checks that the new order's ID is unused, except by the payment of the difference.
+    fn check_exchange_order(self, exchange: &Exchange) -> Result<NewOrder, Rejection> {
+        let order = exchange.trade_in.new_order;
+        if self.is_prepaid(exchange) { self.orders.check_unplaced(order) } else { self.orders.check_new(order) }
+    }
+
+    fn is_prepaid(self, exchange: &Exchange) -> bool {
+        let order = exchange.trade_in.new_order;
+        let paid = self.payment(order).map(|it| (it.hold, it.money.amount));
+        exchange.by_buyer && self.purchases.parked(order).is_some() && paid == Some((exchange.hold, exchange.due()))
+    }
+
+    /// Checks that the price list of a lost cart has survived, and that its discounts are still available.
+    fn check_lost_price(
+        self,
+        exchange: &Exchange,
+        cart: &Cart,
+        places: &SeatRuns,
+    ) -> Result<Option<NewPrice>, Rejection> {
+        if cart.price.is_none() && self.orders.prices().is_none() {
+            return Ok(None);
+        }
+        let price = self.orders.prices().zip(cart.price.as_ref()).and_then(|(prices, price)| {
+            let mut listed = price.clone();
+            prices.list(price.version)?.list.recompute_totals(&mut listed, cart.channel);
+            // Complimentary tickets have no fees.
+            let fits = (listed == *price || price.total == 0)
+                && prices.is_valid(price)
+                && exchange.price.currency == self.pricing().currency()
+                && price.tickets.len() == self.seating.tickets_in(places) as usize;
+            fits.then(|| prices.check_late(price, self.seating.buyer(exchange.seller, cart.buyer)))?
+        });
+        price.map(Some).ok_or(Rejection::NoPrices)
+    }
+}
+
+impl Seats<'_> {
+    pub(crate) fn pinned_cart(self, exchange: &Exchange) -> Option<CheckedHold> {
+        let held = self.seating.check_hold(exchange.hold, exchange.seller).ok();
+        held.filter(|it| it.hold().deadline_ms == PINNED_MS)
     }
 }

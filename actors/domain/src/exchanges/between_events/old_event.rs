@@ -17,6 +17,7 @@ use crate::protocol::{Status, Transaction};
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
+use crate::sale::parts::{Contacts, OrderBook};
 
 impl Sale {
     /// Quotes an exchange for tickets of another event, which cost `total`.
@@ -32,10 +33,8 @@ impl Sale {
         Ok(self.counter_quote(&old, total))
     }
 
-    /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
     pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<RebookDecision> {
-        let decisions = &self.after_sale_record(order)?.rebooked;
-        decisions.iter().find(|it| it.order == new_order).copied()
+        self.order_book().rebooked(order, new_order)
     }
 
     /// Returns the latest transaction that exchanges tickets of `order` for `new_order`.
@@ -45,11 +44,6 @@ impl Sale {
             let trade_in = record.exchange().map(|it| &it.exchange.trade_in);
             record.is_coordinator() && trade_in.is_some_and(|it| (it.order, it.new_order) == (order, new_order))
         })
-    }
-
-    pub(super) fn has_traded_in(&self, trade_in: &TradeIn) -> bool {
-        self.rebooked(trade_in.order, trade_in.new_order)
-            .is_some_and(|it| it.event == trade_in.new_event && it.reversal.is_some())
     }
 
     /// Plans the removal of the tickets under the terms of `at_ms`, if they are still worth what the clerk quoted.
@@ -67,7 +61,7 @@ impl Sale {
     pub(super) fn check_unchanged(&self, work: &ExchangeWork) -> Result<Removal, Rejection> {
         let trade_in = &work.exchange.trade_in;
         let old = self.check_quoted_trade_in(trade_in, work.at_ms)?;
-        if self.credits(&old, trade_in.credit) != work.inheritance.credits {
+        if self.order_book().credits(&old, trade_in.credit) != work.inheritance.credits {
             return Err(Rejection::AmountNotAllowed { most: trade_in.credit.unsigned_abs() });
         }
         Ok(old)
@@ -144,19 +138,12 @@ impl Sale {
         open.filter(|it| it.status == Status::Prepared && it.is_coordinator())
             .filter_map(Transaction::exchange)
             .filter(move |work| work.exchange.trade_in.order == order)
-            .filter_map(|work| self.waiting_note(work))
-    }
-
-    fn waiting_note(&self, work: &ExchangeWork) -> Option<u32> {
-        // A reinstatement may have given the number to another entry.
-        let (number, order) = (work.note?, work.exchange.trade_in.order);
-        let is_attached = self.reversals(order).iter().any(|it| it.note == work.note);
-        (!is_attached && self.vault.get(number)?.origin == Origin::Note { order }).then_some(number)
+            .filter_map(|work| self.contacts().waiting_note(work))
     }
 
     /// Removes the note from the vault, and returns it if it can be stored again.
     pub(super) fn take_exchange_note(&mut self, work: &ExchangeWork) -> Option<Arc<Envelope>> {
-        let number = self.waiting_note(work)?;
+        let number = self.contacts().waiting_note(work)?;
         let note = self.vault.remove(number)?.envelope;
         self.vault.check_new(&note).is_ok().then_some(note)
     }
@@ -193,12 +180,34 @@ impl Sale {
         ] {
             *total = total.saturating_add(more);
         }
-        self.put_money(order, money);
+        self.edit_orders().put_money(order, money);
         self.change_after_sale_record(order, |it| it.returned = it.returned.saturating_add(repaid.amount()));
         self.mark_order_changed(order);
-        self.feed_refund(order, number);
+        self.edit_orders().feed_refund(order, number);
         self.notify(order, OutboxTopic::PaymentChanged);
         self.refund_exchange_fee(order, new);
         trade_in.credit > 0 || due > 0
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
+    pub(crate) fn rebooked(self, order: OrderId, new_order: OrderId) -> Option<RebookDecision> {
+        let decisions = &self.after_sale_record(order)?.rebooked;
+        decisions.iter().find(|it| it.order == new_order).copied()
+    }
+
+    pub(super) fn has_traded_in(self, trade_in: &TradeIn) -> bool {
+        self.rebooked(trade_in.order, trade_in.new_order)
+            .is_some_and(|it| it.event == trade_in.new_event && it.reversal.is_some())
+    }
+}
+
+impl Contacts<'_> {
+    fn waiting_note(self, work: &ExchangeWork) -> Option<u32> {
+        // A reinstatement may have given the number to another entry.
+        let (number, order) = (work.note?, work.exchange.trade_in.order);
+        let is_attached = self.book.reversals(order).iter().any(|it| it.note == work.note);
+        (!is_attached && self.vault.get(number)?.origin == Origin::Note { order }).then_some(number)
     }
 }

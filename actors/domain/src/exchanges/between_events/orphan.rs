@@ -20,6 +20,7 @@ use crate::command::Message;
 use crate::protocol::orphans::{Link, OrphanWatch, WatchId};
 use crate::protocol::{Finding, Plan, Refusal, Status, TransactionId};
 use crate::sale::Sale;
+use crate::sale::parts::{Commitments, OrderBook};
 
 enum Verdict {
     /// The order has passed its value on, so it does not duplicate the new tickets.
@@ -71,7 +72,9 @@ impl Sale {
     /// transaction that made its old order.
     pub(crate) fn retry_lost_trade_ins(&mut self, changes: &mut Vec<Change>) {
         let due = self.protocol().orphans.iter().filter(|((id, depth), watch)| {
-            *depth == 0 && watch.step(0).is_some_and(|[(_, order), _]| self.is_paid(order)) && self.is_orphan(*id)
+            *depth == 0
+                && watch.step(0).is_some_and(|[(_, order), _]| self.is_paid(order))
+                && self.commitments().is_orphan(*id)
         });
         for (id, plan) in Vec::from_iter(due.map(|(id, it)| (*id, Arc::clone(&it.plan)))) {
             if let Some(work) = plan.exchange()
@@ -99,7 +102,7 @@ impl Sale {
         let decided = watches.filter_map(|(&id, watch)| {
             let (_, depth) = id;
             let [own @ (event, _), next] = watch.step(depth)?;
-            Some((id, event, self.verdict(own, next, watch.is_abandoned)?))
+            Some((id, event, self.commitments().verdict(own, next, watch.is_abandoned)?))
         });
         for (watch @ (id, _), event, verdict) in Vec::from_iter(decided) {
             match verdict {
@@ -113,7 +116,7 @@ impl Sale {
 
     /// Has the new event cancel its tickets, unless the trade-in has been redone meanwhile.
     pub(crate) fn reverse_orphan(&mut self, id: TransactionId, changes: &mut Vec<Change>) {
-        let is_orphan = self.is_orphan(id);
+        let is_orphan = self.commitments().is_orphan(id);
         if let Some(watch) = self.protocol_mut().orphans.remove(&(id, 0))
             && is_orphan
         {
@@ -122,39 +125,44 @@ impl Sale {
             self.recap(id, record, changes);
         }
     }
+}
 
+impl Commitments<'_> {
     /// Returns whether an exchange out of this event still stands without its trade-in.
-    fn is_orphan(&self, id: TransactionId) -> bool {
-        let protocol = self.protocol();
+    fn is_orphan(self, id: TransactionId) -> bool {
+        let protocol = self.protocol;
         let watch = protocol.orphans.get(&(id, 0));
         let work = watch.and_then(|it| it.plan.exchange());
-        work.is_some_and(|it| !self.has_traded_in(&it.exchange.trade_in))
+        work.is_some_and(|it| !self.book.has_traded_in(&it.exchange.trade_in))
             && protocol.transaction(id).is_none_or(|it| it.status == Status::Committed)
     }
 
     /// Judges the watched order `own`, which was exchanged for `next`. Returns `None` to keep watching.
     /// `is_abandoned` means that a transaction of the order was reversed.
-    fn verdict(&self, own: Link, next: Link, is_abandoned: bool) -> Option<Verdict> {
+    fn verdict(self, own: Link, next: Link, is_abandoned: bool) -> Option<Verdict> {
         let ((event, order), (next_event, next_order)) = (own, next);
-        if self.orders.get(order).is_some() {
-            let mut children = self.purchase(order).into_iter().flat_map(|it| &it.children);
-            if children.any(|(child, _)| *child == next) || next_event == event && self.orders.get(next_order).is_some()
+        if self.book.orders.get(order).is_some() {
+            let mut children = self.book.purchases.purchase(order).into_iter().flat_map(|it| &it.children);
+            if children.any(|(child, _)| *child == next)
+                || next_event == event && self.book.orders.get(next_order).is_some()
             {
                 return Some(Verdict::PassedOn);
             }
-        } else if !is_abandoned && !self.is_money_returned(order) {
+        } else if !is_abandoned && !self.book.is_money_returned(order) {
             return None;
         }
         // An undecided transaction may yet place the order, or exchange it.
-        let mut open = self.protocol().open.values();
+        let mut open = self.protocol.open.values();
         let is_undecided = open.any(|it| it.status == Status::Prepared && it.plan.orders().contains(&own));
         (!is_undecided).then_some(Verdict::Reverse)
     }
+}
 
+impl OrderBook<'_> {
     /// Returns whether money has arrived for a missing order, and all of it goes back to the buyer.
-    fn is_money_returned(&self, order: OrderId) -> bool {
+    fn is_money_returned(self, order: OrderId) -> bool {
         let goes_back = |it: &Charge| it.disposition != ChargeDisposition::Unmatched || it.is_lost();
         self.payment(order).is_some_and(|it| !it.charges.is_empty() && it.charges.iter().all(goes_back))
-            && self.parked(order).is_none()
+            && self.purchases.parked(order).is_none()
     }
 }

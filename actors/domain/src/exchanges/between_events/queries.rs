@@ -83,7 +83,7 @@ impl EventQuery for GetOldTickets {
         Ok(OldTickets {
             types: Vec::from_iter(tickets.iter().map(|it| sale.ticket_class(it).kind.to_owned())),
             basis: sale.exchange_basis(self.order, &self.places)?,
-            currency: sale.currency(),
+            currency: sale.pricing().currency(),
             email_changes: sale.email_changes(self.order),
             contact: sale.contact(self.order).cloned(),
             holders: holders.chain(sale.answers_for_exchange(self.order, &places)).collect(),
@@ -100,7 +100,7 @@ impl EventQuery for GetCost {
         let held = sale.seating.check_hold(self.hold, self.partner)?;
         let amount = sale.price_of_hold(self.hold).map_or(0, |it| it.price.total);
         Ok(CartCost {
-            price: Money { currency: sale.currency(), amount },
+            price: Money { currency: sale.pricing().currency(), amount },
             cost: sale.exchange_cost(self.hold, self.partner, &self.basis)?,
             tickets: sale.seating.tickets_in(&held.hold().seats),
         })
@@ -121,6 +121,6 @@ impl EventQuery for GetProgress {
     type Output = Option<Progress>;
 
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Option<Progress>, Rejection> {
-        Ok(sale.exchange_progress(self.order, self.hold, self.partner))
+        Ok(sale.commitments().exchange_progress(self.order, self.hold, self.partner))
     }
 }

@@ -22,6 +22,7 @@ use crate::orders::till::Tender;
 use crate::protocol::Status;
 use crate::protocol::orphans::Link;
 use crate::sale::Sale;
+use crate::sale::parts::Commitments;
 
 /// The most unfinished and recently refused requests of one event.
 const REQUESTS_MAX: u32 = 10_000;
@@ -96,27 +97,8 @@ impl Exchange {
 }
 
 impl Sale {
-    pub(crate) fn exchange_progress(&self, order: OrderId, hold: HoldId, partner: PartnerId) -> Option<Progress> {
-        let (owner, progress) = if let Some(payment) = self.payment(order) {
-            ((payment.hold, payment.partner), payment.is_for_exchange().then_some(Progress::HasPayment))
-        } else if let Some(record) = self.orders.get(order) {
-            ((record.hold, record.partner), self.purchase_id(order).map(|_| Progress::Done))
-        } else {
-            let Request { exchange, progress, .. } = self.exchange_requests().get(&order)?;
-            ((exchange.hold, exchange.seller), *progress)
-        };
-        progress.filter(|_| owner == (hold, partner))
-    }
-
-    /// Returns whether the old event has been asked, and this one does not know the outcome yet.
     pub fn is_exchange_deciding(&self, order: OrderId) -> bool {
-        let request = self.exchange_requests().get(&order);
-        request.is_some_and(|it| it.progress == Some(Progress::Deciding)) && self.orders.get(order).is_none()
-    }
-
-    pub(crate) fn awaits_difference(&self, order: OrderId) -> bool {
-        self.exchange_requests().get(&order).is_some_and(|it| it.progress.is_none())
-            && self.payment(order).is_some_and(|it| it.stage == Stage::Awaiting && it.is_for_exchange())
+        self.commitments().is_exchange_deciding(order)
     }
 
     fn exchange_requests(&self) -> &BTreeMap<OrderId, Request> {
@@ -132,7 +114,7 @@ impl Sale {
         let requests = self.exchange_requests();
         let ended = requests.iter().filter(|(order, request)| match request.progress {
             Some(Progress::Refused { .. }) => request.at_ms.saturating_add(RETENTION_MS) < self.now_ms,
-            _ => !self.awaits_difference(**order) && !self.is_exchange_deciding(**order),
+            _ => !self.commitments().awaits_difference(**order) && !self.is_exchange_deciding(**order),
         });
         let ended = Vec::from_iter(ended.map(|(order, _)| *order));
         if requests.contains_key(&order) {
@@ -196,7 +178,7 @@ impl Sale {
     /// Ends a request, refunds its difference, and removes its personal data. The buyer keeps the hold.
     pub(crate) fn receive_exchange_refusal(&mut self, from: SaleId, order: OrderId, why: Rejection) {
         // A prepared part follows only its transaction.
-        if (self.awaits_difference(order) || self.is_exchange_deciding(order))
+        if (self.commitments().awaits_difference(order) || self.is_exchange_deciding(order))
             && self.check_no_exchange_into(order).is_ok()
             && let Some(request) = self.exchange_requests_mut().get_mut(&order)
             && request.exchange.old_event == from
@@ -210,19 +192,14 @@ impl Sale {
         }
     }
 
-    fn deciding_exchanges(&self) -> Vec<OrderId> {
-        let orders = self.exchange_requests().keys().copied();
-        orders.filter(|it| self.is_exchange_deciding(*it)).collect()
-    }
-
     pub(crate) fn restate_exchange_requests(&mut self) {
-        for order in self.deciding_exchanges() {
+        for order in self.commitments().deciding_exchanges() {
             self.send_exchange_request(order);
         }
     }
 
     pub(crate) fn abandon_exchange_requests(&mut self, peer: SaleId) {
-        for order in self.deciding_exchanges() {
+        for order in self.commitments().deciding_exchanges() {
             self.receive_exchange_refusal(peer, order, Rejection::UnknownOrder);
         }
     }
@@ -237,5 +214,35 @@ impl Sale {
                 self.exchange_requests_mut().insert(*order, request.clone());
             }
         }
+    }
+}
+
+impl Commitments<'_> {
+    pub(crate) fn exchange_progress(self, order: OrderId, hold: HoldId, partner: PartnerId) -> Option<Progress> {
+        let (owner, progress) = if let Some(payment) = self.book.payment(order) {
+            ((payment.hold, payment.partner), payment.is_for_exchange().then_some(Progress::HasPayment))
+        } else if let Some(record) = self.book.orders.get(order) {
+            ((record.hold, record.partner), self.book.purchase_id(order).map(|_| Progress::Done))
+        } else {
+            let Request { exchange, progress, .. } = self.exchange_requests.by_order.get(&order)?;
+            ((exchange.hold, exchange.seller), *progress)
+        };
+        progress.filter(|_| owner == (hold, partner))
+    }
+
+    /// Returns whether the old event has been asked, and this one does not know the outcome yet.
+    pub(crate) fn is_exchange_deciding(self, order: OrderId) -> bool {
+        let request = self.exchange_requests.by_order.get(&order);
+        request.is_some_and(|it| it.progress == Some(Progress::Deciding)) && self.book.orders.get(order).is_none()
+    }
+
+    pub(crate) fn awaits_difference(self, order: OrderId) -> bool {
+        self.exchange_requests.by_order.get(&order).is_some_and(|it| it.progress.is_none())
+            && self.book.payment(order).is_some_and(|it| it.stage == Stage::Awaiting && it.is_for_exchange())
+    }
+
+    fn deciding_exchanges(self) -> Vec<OrderId> {
+        let orders = self.exchange_requests.by_order.keys().copied();
+        orders.filter(|it| self.is_exchange_deciding(*it)).collect()
     }
 }

@@ -19,6 +19,7 @@ use crate::exchanges::check_even;
 use crate::orders::Lineage;
 use crate::returns::removal::{Removal, Repricing};
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// The most payments that may fund one order.
 const FUNDS_MAX: usize = 16;
@@ -74,7 +75,7 @@ impl Sale {
         owner: Hold,
         at_ms: u64,
     ) -> Result<CheckedDeal, Rejection> {
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
@@ -83,7 +84,7 @@ impl Sale {
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
-        let gift_card = self.reserved_gift_card(owner.id, order);
+        let gift_card = self.stored_value().reserved_gift_card(owner.id, order);
         let (credit, trade) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner, now_ms);
@@ -103,23 +104,23 @@ impl Sale {
                 (credit, Redemption::GiftCard { credit })
             }
             Deal::Voucher { key } => {
-                let left = Some(self.spendable_for(*key, order)).filter(|left| *left > 0);
+                let left = Some(self.stored_value().spendable_for(*key, order)).filter(|left| *left > 0);
                 let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
                 (credit, Redemption::Voucher { key: *key, credit })
             }
             Deal::Exchange { old, places } => {
                 let old = self.check_old_tickets(*old, places, owner.partner, at_ms)?;
                 let hold = held.as_ref().map_err(|error| *error)?.hold();
-                self.check_party_with_hold(&old, hold)?;
+                self.ticket_book().check_party_with_hold(&old, hold)?;
                 let places = &hold.seats;
                 // Refuse a group-purchase price: a failed group is refunded in full, which would bypass the refund
                 // tiers.
                 let quoted = self.price_of_hold(owner.id).map(|priced| Price::clone(&priced.price));
-                if quoted.as_ref().is_some_and(|price| self.needs_group(price)) {
+                if quoted.as_ref().is_some_and(|price| self.order_terms().needs_group(price)) {
                     return Err(Rejection::GroupOpen);
                 }
                 // Taking fewer tickets than were handed in would be a return that bypasses the refund tiers.
-                let vacated = self.places_of_tickets(&old.tickets);
+                let vacated = self.seats().places_of_tickets(&old.tickets);
                 let before = self.seating.limit_usage(&vacated);
                 let counts = (old.tickets.len() as u32, self.seating.tickets_in(places));
                 let after = self.seating.limit_usage(places);
@@ -155,19 +156,8 @@ impl Sale {
         at_ms: u64,
     ) -> Result<Removal, Rejection> {
         let plan = self.check_exchange(old, places, partner, at_ms, Repricing::Recalculate)?;
-        self.check_can_derive_order(old)?;
+        self.order_book().check_can_derive_order(old)?;
         Ok(plan)
-    }
-
-    pub(super) fn check_can_derive_order(&self, old: OrderId) -> Result<(), Rejection> {
-        self.check_not_awaiting_group(old)?;
-        self.check_relatives(old)?;
-        let funds = self.funds(old);
-        check_len(funds.len(), FUNDS_MAX)?;
-        for record in funding_orders(&funds).filter_map(|order| self.after_sale_record(order)) {
-            check_len(record.funded_orders.len(), FUNDED_ORDERS_MAX)?;
-        }
-        Ok(())
     }
 
     /// Validates a move to other seats. The number of tickets stays the same, so no pass or buyer limit is checked, and
@@ -185,11 +175,11 @@ impl Sale {
         let now_ms = at_ms.max(self.now_ms);
         self.check_on_sale(mode, [], now_ms)?;
         let owner = Hold { buyer: old.order.buyer, channel: old.order.channel, ..owner };
-        let places = self.check_exact_seats(&owner, seats)?;
-        let vacated = self.places_of_tickets(&old.tickets);
+        let places = self.seats().check_exact_seats(&owner, seats)?;
+        let vacated = self.seats().places_of_tickets(&old.tickets);
         let channel = Some(owner.channel);
-        self.check_places_of_order(old.order.id, &places)?;
-        self.check_party_after(&old, Some(&places))?;
+        self.ticket_book().check_places_of_order(old.order.id, &places)?;
+        self.ticket_book().check_party_after(&old, Some(&places))?;
         self.seating.check_sections_sell(&places, vacated.as_slice(), SaleContext { channel, now_ms })?;
         // The ticket counts must match, and any additional places must fit into the quota.
         let before = self.seating.limit_usage(&vacated);
@@ -202,16 +192,16 @@ impl Sale {
             return Err(Rejection::ChannelQuota { left });
         }
         // Only the places that are neither vacated by this move nor house seats need to be available.
-        let mut needed = self.extra_places(&places, &vacated);
+        let mut needed = self.seats().extra_places(&places, &vacated);
         if house_seats.seats() > 0 {
-            let (_, ordinary) = self.partition_places(&needed, house_seats);
+            let (_, ordinary) = self.seats().partition_places(&needed, house_seats);
             needed = self.seating.runs_of(ordinary.into_iter());
         }
-        let exact = self.exact_seats(&needed);
+        let exact = self.seats().exact_seats(&needed);
         self.seating.check_available(&exact.to_request(&owner))?;
         self.check_kept_standing(&exact.lines)?;
         // Tickets and places are paired in the order of the request.
-        let requested = self.primary_places_in_request_order(&SeatRuns::from_slice(seats), &places);
+        let requested = self.seats().primary_places_in_request_order(&SeatRuns::from_slice(seats), &places);
         let mut pairs: Vec<_> = requested.into_iter().zip(old.tickets).collect();
         pairs.sort_by_key(|(place, _)| *place);
         old.tickets = pairs.into_iter().map(|(_, ticket)| ticket).collect();
@@ -224,7 +214,7 @@ impl Sale {
         let free = price
             .as_ref()
             .filter(|_| mode == SaleAction::Checkout)
-            .and_then(|price| self.keep_complimentary(&old, price));
+            .and_then(|price| self.order_terms().keep_complimentary(&old, price));
         let price = price.map(|price| self.price_named_seats(&old, &places, price, owner.channel));
         let exchange = match free {
             Some(price) => Exchange::free(old, price),
@@ -236,7 +226,7 @@ impl Sale {
 
     /// Returns the price of a resold ticket up to its face value, and the rest of the asking price.
     pub(super) fn price_resale(&self, ticket: &Ticket, asking: i64) -> Result<(Price, i64), Rejection> {
-        let (priced, face) = self.face_value(ticket)?;
+        let (priced, face) = self.ticket_book().face_value(ticket)?;
         let paid = PricedTicket { price: asking.min(face.price), ..face };
         let list = &priced.price_list.list;
         let price = list.price_without_fees(priced.price.version, self.now_ms, vec![paid]);
@@ -266,13 +256,13 @@ impl Sale {
         }
         let ticket = self.ticket(number)?;
         self.check_resellable(&ticket, Some(owner.channel), now_ms)?;
-        self.check_relatives(ticket.order)?;
+        self.order_book().check_relatives(ticket.order)?;
         let (mut price, profit) = self.price_resale(&ticket, asking)?;
         let mut old = self.check_removal(ticket.order, &[number.place], Repricing::Keep)?;
-        self.check_party_after(&old, None)?;
+        self.ticket_book().check_party_after(&old, None)?;
         // The seller's refund is capped at the resale price, and excludes fees.
         (old.ticket_refund, old.fee_refund) = (old.refund().min(price.total), 0);
-        let places = self.places_of_tickets(&[ticket]);
+        let places = self.seats().places_of_tickets(&[ticket]);
         self.seating.check_valid_combination(&places)?;
         let lineage = self.inherit_in_resale(&old, &owner, &mut price);
         Ok(CheckedDeal {
@@ -283,6 +273,19 @@ impl Sale {
             price: Some(price),
             lineage,
         })
+    }
+}
+
+impl OrderBook<'_> {
+    pub(super) fn check_can_derive_order(self, old: OrderId) -> Result<(), Rejection> {
+        self.check_not_awaiting_group(old)?;
+        self.check_relatives(old)?;
+        let funds = self.funds(old);
+        check_len(funds.len(), FUNDS_MAX)?;
+        for record in funding_orders(&funds).filter_map(|order| self.after_sale_record(order)) {
+            check_len(record.funded_orders.len(), FUNDED_ORDERS_MAX)?;
+        }
+        Ok(())
     }
 }
 

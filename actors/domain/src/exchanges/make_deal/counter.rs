@@ -19,6 +19,7 @@ use crate::orders::till::Tender;
 use crate::orders::vault::Envelope;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
+use crate::sale::parts::OrderTerms;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CounterExchange {
@@ -48,9 +49,9 @@ impl Sale {
         now_ms: u64,
     ) -> Result<Removal, Rejection> {
         let partner = self.orders.get(order).ok_or(Rejection::UnknownOrder)?.partner;
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         if is_overridden {
-            self.check_can_derive_order(order)?;
+            self.order_book().check_can_derive_order(order)?;
             return self.check_overridden(order, places);
         }
         self.check_standalone(order, partner)?;
@@ -68,9 +69,9 @@ impl Sale {
         // The new seats are checked as if the old order's buyer held them.
         let new_hold =
             self.transient_hold(HoldId(cmd.new_order.0), old.order.buyer, old.order.partner, old.order.channel);
-        self.check_new_hold_id(new_hold.id)?;
+        self.seats().check_new_hold_id(new_hold.id)?;
         self.orders.check_no_open_payment(new_hold.id)?;
-        let places = self.check_exact_seats(&new_hold, &cmd.seats)?;
+        let places = self.seats().check_exact_seats(&new_hold, &cmd.seats)?;
         let house_seats =
             self.places_of(&places).filter(|seat| cmd.takes_house_seats && self.seating.is_house_seat(*seat));
         let house_seats = self.seating.runs_of(house_seats);
@@ -98,26 +99,28 @@ impl Sale {
         if old.tickets.iter().any(|ticket| self.is_given_away(ticket.number)) {
             return Err(Rejection::TicketGivenAway);
         }
-        self.check_party_after(&old, None)?;
+        self.ticket_book().check_party_after(&old, None)?;
         let fees = old.fee_refund;
         self.limit_to_tiers(&mut old, fees, total, now_ms);
         Ok(old)
     }
+}
 
+impl OrderTerms<'_> {
     /// Returns a zero-cost version of `new` if the old tickets were complimentary: free although they have a list
     /// price.
-    pub(super) fn keep_complimentary(&self, old: &Removal, new: &Price) -> Option<Price> {
-        let priced = self.listed_price_of_order(old.order.id)?;
+    pub(super) fn keep_complimentary(self, old: &Removal, new: &Price) -> Option<Price> {
+        let priced = self.book.pricing().listed_price_of_order(old.order.id)?;
         let old_list = &priced.price_list.list;
         let has_price = old.tickets.iter().any(|ticket| {
-            let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
+            let category = self.catalogue().category_at(self.book.bought_place(ticket), priced.price.at_ms);
             let list_price = |kind| old_list.list_price(category, kind);
             let listed = ticket.kind.and_then(list_price);
             listed.is_some_and(|listed| listed > 0)
         });
         // A ticket that discounts made free is not complimentary.
         let is_free = priced.price.total == 0 && priced.price.discounts.is_empty();
-        let prices = self.price_list_of(new.version);
+        let prices = self.book.pricing().price_list_of(new.version);
         let list = &prices.filter(|_| has_price && is_free)?.list;
         let tickets = new.tickets.iter().map(|it| PricedTicket::new(it.kind, 0));
         Some(list.price_without_fees(new.version, new.at_ms, tickets.collect()))

@@ -14,6 +14,7 @@ use crate::command::service::check_len;
 use crate::returns::removal::{Removal, Repricing};
 use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
+use crate::sale::parts::OrderBook;
 
 /// One way to price an exchange.
 pub(super) struct Exchange {
@@ -50,7 +51,7 @@ impl Sale {
         let credit = old.refund().min(payable);
         CheckedDeal {
             due: payable.saturating_sub(credit),
-            lineage: self.lineage_after(&old, &self.sections_in(places), price.as_ref(), at_ms),
+            lineage: self.lineage_after(&old, &self.seats().sections_in(places), price.as_ref(), at_ms),
             owner,
             trade: Redemption::Tickets { old, credit, goodwill },
             target,
@@ -70,11 +71,12 @@ impl Sale {
         let Some(prices) = prices.filter(|_| self.has(Feature::ExchangesKeepTerms)) else {
             return price;
         };
-        let sections = self.sections_in(places);
+        let sections = self.seats().sections_in(places);
         let date_ms = self.date_of(price.at_ms);
         let located = PriceWithSections { price, sections };
         let by_place_only = !self.has(Feature::ExchangeAtPublicPrice);
-        let mut price = prices.list.price_with_public_rules(located, channel, &self.add_ons(), by_place_only, date_ms);
+        let mut price =
+            prices.list.price_with_public_rules(located, channel, &self.catalogue().add_ons(), by_place_only, date_ms);
         // The tickets keep their types, which may have needed a code.
         if let Some(old) = self.listed_price_of_order(old.order.id) {
             price.codes.inherit(&old.price.codes);
@@ -100,7 +102,7 @@ impl Sale {
                 return Ok(Exchange { old, price, payable, goodwill: 0 });
             }
         };
-        let mut fresh = PriceWithSections { price, sections: self.sections_in(places) };
+        let mut fresh = PriceWithSections { price, sections: self.seats().sections_in(places) };
         // Option 1 (`carried`): the new tickets inherit the old discounts, and the order's other tickets keep their
         // prices.
         let indexes = old.places();
@@ -116,7 +118,7 @@ impl Sale {
         if let Some(prices) = self.price_list_of(fresh.price.version) {
             prices.list.inherit_marks(&old_price.price, &mut fresh.price, channel);
         }
-        let fresh = self.with_goodwill(old, &old_price.price, fresh.price);
+        let fresh = self.order_book().with_goodwill(old, &old_price.price, fresh.price);
         // Choose between the options. An `origin` of 0 means that the old order has none to share, and option 1 must
         // then be strictly cheaper.
         let discount = |price: &Price| sum(price.discounts.iter().map(|it| it.amount));
@@ -142,22 +144,6 @@ impl Sale {
         Ok(best)
     }
 
-    /// Returns the old tickets' share of goodwill refunds. It is proportional to their part of the funds, and at most
-    /// what they lack of their `price`.
-    pub(crate) fn goodwill_share(&self, old: &Removal, price: i64) -> i64 {
-        let order = old.order.id;
-        let (total, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
-        // Example: two tickets of 50 with 20 refunded leave funds of 80. One is worth 40, so its share is 10.
-        let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
-        self.round_down_to_step(order, share.min(price.saturating_sub(old.worth)).max(0))
-    }
-
-    /// Deducts `goodwill_share` from the cost of the new tickets.
-    fn with_goodwill(&self, old: Removal, old_price: &Price, price: Price) -> Exchange {
-        let goodwill = self.goodwill_share(&old, old_price.total).min(price.total);
-        Exchange { old, payable: price.total.saturating_sub(goodwill), price: Some(price), goodwill }
-    }
-
     /// Prices the new tickets with the old ones' discounts, or returns `None` if those cannot be carried over.
     fn carry_discounts(
         &self,
@@ -175,19 +161,20 @@ impl Sale {
         let mut price = list.carry_over_discounts(old_price, new, &newer.list, &shared_budgets, date_ms)?;
         list.inherit_marks(&old_price.price, &mut price, channel);
         if price.origin > 0 {
-            let mut after = self.remaining_tickets(&old);
+            let mut after = self.order_book().remaining_tickets(&old);
             after.join(&price, &new.sections);
             check_len(after.sections.len(), TICKETS_MAX).ok()?;
             // Tickets of another type or section may break up a bundle or a group. Take the discount that is lost from
             // the new price where possible, and withhold the rest from the old tickets' credit.
-            let mut lost = self.unearned_discounts(order, after).minus(self.unearned_now(order));
-            if !self.is_second_hand(order) {
+            let mut lost =
+                self.order_terms().unearned_discounts(order, after).minus(self.order_terms().unearned_now(order));
+            if !self.order_book().is_second_hand(order) {
                 lost.take_from(&mut price, list, channel);
             }
-            self.withhold(&mut old, lost.gross(), self.uncovered_discount(order));
+            self.order_book().withhold(&mut old, lost.gross(), self.order_book().uncovered_discount(order));
         }
         let worth = old.worth;
-        let mut exchange = self.with_goodwill(old, &old_price.price, price);
+        let mut exchange = self.order_book().with_goodwill(old, &old_price.price, price);
         // A resale below face value or a lost discount lowers what is left to pay, but is never paid out.
         // Example: a ticket of 100 was bought for 70. A new one of 100 then needs 70, and one of 60 still needs 60.
         let shortfall = old_price.price.total.saturating_sub(worth);
@@ -217,6 +204,24 @@ impl Sale {
         if !returns.with_fees || refund.is_err() {
             old.fee_refund = credited_fees;
         }
-        old.ticket_refund = credit.saturating_add(self.round_down_to_step(order, refund.unwrap_or(0)));
+        old.ticket_refund = credit.saturating_add(self.pricing().round_down_to_step(order, refund.unwrap_or(0)));
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns the old tickets' share of goodwill refunds. It is proportional to their part of the funds, and at most
+    /// what they lack of their `price`.
+    pub(crate) fn goodwill_share(self, old: &Removal, price: i64) -> i64 {
+        let order = old.order.id;
+        let (total, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
+        // Example: two tickets of 50 with 20 refunded leave funds of 80. One is worth 40, so its share is 10.
+        let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
+        self.pricing().round_down_to_step(order, share.min(price.saturating_sub(old.worth)).max(0))
+    }
+
+    /// Deducts `goodwill_share` from the cost of the new tickets.
+    fn with_goodwill(self, old: Removal, old_price: &Price, price: Price) -> Exchange {
+        let goodwill = self.goodwill_share(&old, old_price.total).min(price.total);
+        Exchange { old, payable: price.total.saturating_sub(goodwill), price: Some(price), goodwill }
     }
 }

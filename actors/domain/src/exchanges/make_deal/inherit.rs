@@ -16,6 +16,7 @@ use crate::event::PriceWithList;
 use crate::orders::Lineage;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, OrderTerms, TicketBook};
 
 /// The most orders that share the discounts of one purchase.
 const RELATIVES_MAX: usize = 1_000;
@@ -26,7 +27,7 @@ impl Sale {
     pub(crate) fn price_of_returned(&self, old: &Removal) -> Option<PriceWithSections> {
         let priced = self.listed_price_of_order(old.order.id)?;
         let (list, channel) = (&priced.price_list.list, old.order.channel);
-        let leaving = self.leaving_sections(old);
+        let leaving = self.ticket_book().leaving_sections(old);
         let mut price = list.price_subset(&priced.price, &leaving, channel);
         // A discounted order that has no origin yet gets its own number, counted from 1.
         price.origin = match priced.price.origin {
@@ -38,7 +39,7 @@ impl Sale {
         let mut remaining_fees = rest.flat_map(|rest| list.fee_lines(&rest.tickets, channel));
         let has_order_fee = remaining_fees.any(|line| line.ticket.is_none());
         let has_no_fees = list.waives_fees(&priced.price, channel);
-        let markdown = self.markdown(old, &priced).unwrap_or(0);
+        let markdown = self.order_terms().markdown(old, &priced).unwrap_or(0);
         for paid in &mut price.tickets {
             paid.price = paid.price.saturating_add(markdown);
             paid.marks.is_underpaid |= markdown > 0;
@@ -47,40 +48,6 @@ impl Sale {
         }
         list.recompute_totals(&mut price, channel);
         Some(PriceWithSections { price, sections: leaving.into_iter().flatten().collect() })
-    }
-
-    /// Returns how far below face value a ticket was resold. Resales under older rules recorded neither that nor their
-    /// discounts.
-    fn markdown(&self, old: &Removal, priced: &PriceWithList) -> Option<i64> {
-        if let Some(lineage) = self.lineage(old.order.id).filter(|it| it.first.is_some()) {
-            return Some(lineage.markdown);
-        }
-        // Such a resale is an order of one ticket without discounts, so compare its price with the list price.
-        let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.discounts) else {
-            return None;
-        };
-        let category = self.category_at(self.bought_place(ticket), priced.price.at_ms);
-        let listed = priced.price_list.list.list_price(category, paid.kind)?;
-        let trip = self.seating.trip_of(&old.order.seats);
-        let fare = self.seating.fare(ticket.place.section, trip);
-        Some(apply_fare(listed, fare).saturating_sub(paid.price).max(0))
-    }
-
-    /// Returns one item for each ticket of the order: its section if it is being returned, or `None` if it stays.
-    fn leaving_sections(&self, old: &Removal) -> Vec<Option<u16>> {
-        self.tickets(old.order.id)
-            .unwrap_or_default()
-            .into_iter()
-            .map(|ticket| {
-                let is_returned = old.prices.contains_key(&ticket.number.place);
-                is_returned.then(|| self.bought_place(&ticket).section)
-            })
-            .collect()
-    }
-
-    pub(super) fn check_relatives(&self, old: OrderId) -> Result<(), Rejection> {
-        let first = self.lineage(self.first_order(old));
-        check_len(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
     }
 
     /// Returns the link from the new order, with tickets in `sections`, to the original purchase.
@@ -94,9 +61,9 @@ impl Sale {
     ) -> Option<Lineage> {
         let has_own_discounts = price.is_some_and(|price| price.origin == 0 && !price.discounts.is_empty());
         self.has(Feature::ExchangesKeepTerms).then(|| Lineage {
-            first: Some(self.first_order(old.order.id)),
+            first: Some(self.order_book().first_order(old.order.id)),
             notices_ms: self.notices_after(old, sections, price, at_ms),
-            is_second_hand: self.is_second_hand(old.order.id) && !has_own_discounts,
+            is_second_hand: self.order_book().is_second_hand(old.order.id) && !has_own_discounts,
             ..Lineage::default()
         })
     }
@@ -106,7 +73,7 @@ impl Sale {
     fn notices_after(&self, old: &Removal, sections: &[u16], price: Option<&Price>, at_ms: u64) -> Vec<(u16, u64)> {
         let mut old_tickets = Vec::from_iter(old.tickets.iter().map(|ticket| {
             let price = old.prices.get(&ticket.number.place).copied().unwrap_or(0);
-            (price, self.ticket_starts_ms(ticket), self.notice_ms(ticket))
+            (price, self.ticket_starts_ms(ticket), self.order_book().notice_ms(ticket))
         }));
         let mut new_tickets = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
             let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
@@ -140,15 +107,6 @@ impl Sale {
         notices
     }
 
-    /// Replaces each notice's index by its ticket's number within the order (`place`), which only an existing order
-    /// has.
-    pub(super) fn resolve_notice_places(&self, order: OrderId, lineage: &mut Lineage) {
-        let tickets = self.tickets(order).unwrap_or_default();
-        for (place, _) in &mut lineage.notices_ms {
-            *place = tickets.get(usize::from(*place)).map_or(*place, |ticket| ticket.number.place);
-        }
-    }
-
     /// Gives a resold ticket its discounts, so that they stay used, and returns its order's lineage.
     pub(super) fn inherit_in_resale(&self, old: &Removal, buyer: &Hold, price: &mut Price) -> Option<Lineage> {
         let PriceWithSections { price: prior, sections } = self.price_of_returned(old)?;
@@ -175,21 +133,71 @@ impl Sale {
         if price.origin == 0 {
             return;
         }
-        let (id, first) = (old.order.id, self.first_order(old.order.id));
+        let (id, first) = (old.order.id, self.order_book().first_order(old.order.id));
         // Store the posted shares now, because they cannot be derived from the price afterwards.
-        self.put_money(id, self.money_of(id));
-        let leaving = self.leaving_sections(old);
+        let money = self.money_of(id);
+        self.edit_orders().put_money(id, money);
+        let leaving = self.ticket_book().leaving_sections(old);
         let buyer = self.seating.buyer(old.order.partner, old.order.buyer);
         let sold = self.orders.get(id).map(|it| it.sold);
         if let Some((prices, sold)) = self.orders.prices_mut().zip(sold) {
             prices.link_to_successor(sold, &leaving, price, buyer);
         }
-        let mut relatives = self.lineage(first).map_or_else(Vec::new, |first| first.relatives.clone());
-        relatives.retain(|other| self.is_paid(*other) || self.withheld(*other) > 0);
+        let mut relatives = self.order_book().lineage(first).map_or_else(Vec::new, |first| first.relatives.clone());
+        relatives.retain(|other| self.is_paid(*other) || self.order_book().withheld(*other) > 0);
         if id != first && !relatives.contains(&id) {
             relatives.push(id);
         }
         relatives.push(order);
-        self.change_lineage(first, |first| first.relatives = relatives);
+        self.edit_orders().change_lineage(first, |first| first.relatives = relatives);
+    }
+}
+
+impl OrderTerms<'_> {
+    /// Returns how far below face value a ticket was resold. Resales under older rules recorded neither that nor their
+    /// discounts.
+    fn markdown(self, old: &Removal, priced: &PriceWithList) -> Option<i64> {
+        if let Some(lineage) = self.book.lineage(old.order.id).filter(|it| it.first.is_some()) {
+            return Some(lineage.markdown);
+        }
+        // Such a resale is an order of one ticket without discounts, so compare its price with the list price.
+        let ([ticket], [paid], []) = (&*old.tickets, &*priced.price.tickets, &*priced.price.discounts) else {
+            return None;
+        };
+        let category = self.catalogue().category_at(self.book.bought_place(ticket), priced.price.at_ms);
+        let listed = priced.price_list.list.list_price(category, paid.kind)?;
+        let trip = self.book.seating.trip_of(&old.order.seats);
+        let fare = self.book.seating.fare(ticket.place.section, trip);
+        Some(apply_fare(listed, fare).saturating_sub(paid.price).max(0))
+    }
+}
+
+impl TicketBook<'_> {
+    /// Returns one item for each ticket of the order: its section if it is being returned, or `None` if it stays.
+    fn leaving_sections(self, old: &Removal) -> Vec<Option<u16>> {
+        self.tickets(old.order.id)
+            .unwrap_or_default()
+            .into_iter()
+            .map(|ticket| {
+                let is_returned = old.prices.contains_key(&ticket.number.place);
+                is_returned.then(|| self.book.bought_place(&ticket).section)
+            })
+            .collect()
+    }
+
+    /// Replaces each notice's index by its ticket's number within the order (`place`), which only an existing order
+    /// has.
+    pub(super) fn resolve_notice_places(self, order: OrderId, lineage: &mut Lineage) {
+        let tickets = self.tickets(order).unwrap_or_default();
+        for (place, _) in &mut lineage.notices_ms {
+            *place = tickets.get(usize::from(*place)).map_or(*place, |ticket| ticket.number.place);
+        }
+    }
+}
+
+impl OrderBook<'_> {
+    pub(super) fn check_relatives(self, old: OrderId) -> Result<(), Rejection> {
+        let first = self.lineage(self.first_order(old));
+        check_len(first.map_or(0, |it| it.relatives.len()), RELATIVES_MAX)
     }
 }

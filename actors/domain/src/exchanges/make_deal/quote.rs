@@ -98,7 +98,7 @@ impl Sale {
     ) -> Result<ResaleQuote, Rejection> {
         self.check_standalone(order, partner)?;
         self.orders.check_paid(order, partner)?;
-        let (priced, face) = self.face_value(&self.ticket_of(order, place)?)?;
+        let (priced, face) = self.ticket_book().face_value(&self.ticket_book().ticket_of(order, place)?)?;
         let price = price.unwrap_or(face.price);
         let (ticket, max) = self.check_offer(partner, order, place, Some(price), now_ms)?;
         let (resold, profit) = self.price_resale(&ticket, price)?;

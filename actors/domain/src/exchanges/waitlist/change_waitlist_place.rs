@@ -35,7 +35,7 @@ impl Sale {
             return Err(Rejection::HoldIdInUse);
         }
         self.orders.check_no_open_payment(old.id)?;
-        if old.deadline_ms == PINNED_MS || self.awaited_basket(old.id).is_some() {
+        if old.deadline_ms == PINNED_MS || self.commitments().awaited_basket(old.id).is_some() {
             return Err(Rejection::PaymentOpen);
         }
 

@@ -14,7 +14,7 @@ use crate::command::Request;
 use crate::command::service::{CommandResult, check_len, success};
 use crate::exchanges::waitlist::HEAD_START_MS;
 use crate::orders::TicketIndexKey;
-use crate::orders::vault::{Envelope, Origin};
+use crate::orders::vault::{Envelope, Origin, Vault};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
 
@@ -27,7 +27,7 @@ impl Sale {
     pub(crate) fn join_waitlist(&mut self, request: &Request<'_>, contact: &Arc<Envelope>, party: u8) -> CommandResult {
         self.check_waitlist_open(contact)?;
         let origin = Origin::Waitlist { channel: request.channel, party: party.max(1) };
-        let existing = self.waitlist_entry(request.partner, contact);
+        let existing = self.vault.waitlist_entry(request.partner, contact);
         if existing.is_none() {
             check_len(self.vault.waitlist().len(), ROWS_MAX)?;
         }
@@ -51,11 +51,6 @@ impl Sale {
             return Err(Rejection::NotOnSale { phase });
         }
         Ok(())
-    }
-
-    fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
-        let mut entries = self.vault.with_same_addresses(partner, contact);
-        entries.find(|(_, entry)| matches!(entry.origin, Origin::Waitlist { .. })).map(|(number, _)| number)
     }
 
     /// Returns whether somebody on the waiting list may still be notified.
@@ -98,7 +93,7 @@ impl Sale {
 
     /// Returns the tickets that a channel can sell now, without add-ons.
     fn tickets_for(&self, channel: ChannelId, now_ms: u64) -> u32 {
-        let (sections, add_ons) = (self.availability(channel, None, now_ms), self.add_ons());
+        let (sections, add_ons) = (self.availability(channel, None, now_ms), self.catalogue().add_ons());
         let admission = sections.iter().filter(|it| add_ons.iter().all(|spot| spot.section != Some(it.section)));
         let tickets = admission.map(|it| it.tickets).reduce(u32::saturating_add);
         // An event without inventory rules lists no sections, so use its total.
@@ -122,5 +117,12 @@ impl Sale {
             self.notify_visitor(number, until_ms);
             self.after_sale.header.waitlist_next_ms = until_ms;
         }
+    }
+}
+
+impl Vault {
+    fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
+        let mut entries = self.with_same_addresses(partner, contact);
+        entries.find(|(_, entry)| matches!(entry.origin, Origin::Waitlist { .. })).map(|(number, _)| number)
     }
 }

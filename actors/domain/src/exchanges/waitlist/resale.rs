@@ -19,6 +19,7 @@ use onsale_core::venue::{Attributes, SectionPlan};
 use super::{HEAD_START_MS, Party};
 use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
+use crate::sale::parts::Catalogue;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResaleTurns {
@@ -57,11 +58,22 @@ impl ResaleTurns {
         change(Arc::make_mut(&mut self.turns));
         self.due_ms = self.turns.values().map(|turn| turn.until_ms).min();
     }
+
+    pub(crate) fn resale_turn(&self, ticket: TicketNumber) -> Option<&ResaleTurn> {
+        self.turns.get(&ticket)
+    }
+
+    /// Ends the turns at an offer that was withdrawn or bought.
+    pub(crate) fn end_resale_turns(&mut self, ticket: TicketNumber) {
+        if self.resale_turn(ticket).is_some() {
+            self.change(|turns| _ = turns.remove(&ticket));
+        }
+    }
 }
 
 impl Sale {
     pub fn resale_turn(&self, ticket: TicketNumber) -> Option<&ResaleTurn> {
-        self.extensions.resale_turns.turns.get(&ticket)
+        self.extensions.resale_turns.resale_turn(ticket)
     }
 
     pub fn resale_turns_of(&self, partner: PartnerId, buyer: BuyerId) -> impl Iterator<Item = TicketNumber> {
@@ -76,13 +88,6 @@ impl Sale {
             && let Some(turn) = self.give_turn(ticket, Progress::default(), &mut self.turn_counts())
         {
             self.extensions.resale_turns.change(|turns| _ = turns.insert(ticket, turn));
-        }
-    }
-
-    /// Ends the turns at an offer that was withdrawn or bought.
-    pub(crate) fn end_resale_turns(&mut self, ticket: TicketNumber) {
-        if self.resale_turn(ticket).is_some() {
-            self.extensions.resale_turns.change(|turns| _ = turns.remove(&ticket));
         }
     }
 
@@ -139,7 +144,7 @@ impl Sale {
         mut progress: Progress,
         counts: &mut TurnCounts,
     ) -> Option<ResaleTurn> {
-        let ticket = self.ticket(number).ok().filter(|it| !self.is_for_wheelchair_party(it.place))?;
+        let ticket = self.ticket(number).ok().filter(|it| !self.catalogue().is_for_wheelchair_party(it.place))?;
         self.check_resellable(&ticket, None, self.now_ms).ok()?;
         let (visitor, partner, buyer) = self
             .next_party_for(&ticket, &mut progress, counts)
@@ -196,9 +201,11 @@ impl Sale {
     fn can_be_notified(&self, visitor: u32, partner: PartnerId) -> bool {
         self.vault.visitor(visitor).is_some() && self.check_seller(partner).is_ok()
     }
+}
 
+impl Catalogue<'_> {
     /// Such a place gets no turns, because the list does not know who needs one.
-    fn is_for_wheelchair_party(&self, place: SeatRef) -> bool {
+    fn is_for_wheelchair_party(self, place: SeatRef) -> bool {
         let Some(SectionPlan::Seated { rows, .. }) = self.venue.sections.get(usize::from(place.section)) else {
             return false;
         };

@@ -13,6 +13,7 @@ use onsale_core::seating::{LimitUsage, Picked, Supply, Terms};
 use super::{Party, Waitlist};
 use crate::command::{Command, CommandKind, Request, SeatEffect};
 use crate::event::on_sale::SaleAction;
+use crate::event::policy::Policy;
 use crate::sale::Sale;
 
 impl Party {
@@ -127,7 +128,7 @@ impl Sale {
     /// Caps `configured_ms` at half the time that is left to sell the tickets, so that they can still pass on, but not
     /// below `hold_ms`, the time of an ordinary purchase.
     pub(super) fn turn_ms(&self, configured_ms: u64, hold_ms: u64, section: u16) -> u64 {
-        let ends = [self.section_starts_ms(section), self.scheduled_close_ms().unwrap_or(0)];
+        let ends = [self.section_starts_ms(section), self.calendar().scheduled_close_ms().unwrap_or(0)];
         let left_ms = ends.into_iter().filter_map(|at_ms| at_ms.checked_sub(self.now_ms)).min();
         let half_ms = left_ms.unwrap_or(u64::MAX) >> 1;
         configured_ms.min(half_ms.max(hold_ms))
@@ -135,7 +136,7 @@ impl Sale {
 
     /// Runs the checks that depend on the party itself, and not on what it wants.
     fn check_party(&self, party: &Party) -> Result<(), Rejection> {
-        self.check_new_hold_id(party.hold)?;
+        self.seats().check_new_hold_id(party.hold)?;
         let usage = LimitUsage { tickets: party.wanted.tickets.into(), places: 0 };
         self.check_seller(party.partner)?;
         self.seating.check_limits(party.partner, party.buyer, party.channel, usage)
@@ -178,7 +179,7 @@ impl Sale {
             let kinds = current.list.types.iter().filter_map(|it| ShortString::new(&it.id));
             choices.extend(kinds.map(|kind| vec![TicketChoice { kind, count }]));
         }
-        let (request, candidates) = (party.to_request(), self.candidate_lines(party, supply));
+        let (request, candidates) = (party.to_request(), self.policy().candidate_lines(party, supply));
         let empty = self.transient_hold(party.hold, party.buyer, party.partner, party.channel);
         for tickets in choices {
             let trip = party.wanted.trip.as_deref().copied();
@@ -194,7 +195,7 @@ impl Sale {
                 };
                 let pick =
                     |sale: &mut Sale, cmd: &PlaceHold<'_>| sale.pick_replacement(&request, cmd, &empty, None, false);
-                let result = if self.may_lack_entry(self.now_ms) {
+                let result = if self.calendar().may_lack_entry(self.now_ms) {
                     self.with_open_entry(SaleAction::Purchase, &cmd, self.now_ms, pick)
                 } else {
                     pick(self, &cmd)
@@ -206,7 +207,9 @@ impl Sale {
         }
         None
     }
+}
 
+impl Policy {
     /// Returns the requests to try, each with a section that has places for it.
     fn candidate_lines(&self, party: &Party, supply: &[Supply]) -> Vec<(HoldLine, u16)> {
         let (quantity, wanted) = (u16::from(party.wanted.tickets), party.wanted.section);

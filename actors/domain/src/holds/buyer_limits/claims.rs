@@ -10,8 +10,10 @@ use onsale_core::price::Price;
 use onsale_core::rejection::Rejection;
 
 use super::EmailTags;
+use super::erased::erased_orders;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
+use crate::sale::parts::{OrderBook, Pricing};
 
 /// What one order uses of the limits.
 pub(super) struct Claim<'a> {
@@ -103,15 +105,16 @@ impl Sale {
             }
         }
         claims.extend(orders.into_iter().filter_map(|order| {
-            let (mut claim, contact) = (self.order_claim(order)?, self.after_sale_record(order)?.contact?);
+            let (mut claim, contact) = (self.order_book().order_claim(order)?, self.after_sale_record(order)?.contact?);
             if !numbers.contains(&contact) {
                 claim.standing = Standing::Readdressed;
             }
             Some(claim)
         }));
-        for (order, hold) in self.erased_orders(email) {
+        for (order, hold) in erased_orders(self.extensions.erased_buyers.as_deref(), email) {
             if self.orders.get(order).is_some() {
-                claims.extend(self.exchange_family(order).into_iter().filter_map(|it| self.order_claim(it)));
+                claims
+                    .extend(self.exchange_family(order).into_iter().filter_map(|it| self.order_book().order_claim(it)));
             } else if self.payment(order).is_none_or(|it| it.partner == partner) {
                 claims.extend(self.unpaid_order_claim(order, hold, partner));
             }
@@ -136,7 +139,7 @@ impl Sale {
             is_awaited: !is_pinned
                 && self.seating.is_overlong(hold)
                 && (!self.is_waitlist_hold(hold) || self.payment(order).is_some_and(|it| it.is_processing())),
-            discounts: price.map_or_else(Vec::new, |it| self.discounts_in(it)),
+            discounts: price.map_or_else(Vec::new, |it| self.pricing().discounts_in(it)),
             standing: if is_pinned || self.payment(order).is_some_and(has_money) {
                 Standing::Firm
             } else {
@@ -145,10 +148,36 @@ impl Sale {
         }
     }
 
-    pub(super) fn order_claim(&self, order: OrderId) -> Option<Claim<'_>> {
+    fn unpaid_order_claim(&self, order: OrderId, hold: Option<HoldId>, partner: PartnerId) -> Option<Claim<'_>> {
+        let held = hold.and_then(|id| self.seating.hold(id));
+        let Some(payment) = self.payment(order) else {
+            if let Some(part) = self.commitments().late_part(order, self.now_ms).filter(|_| held.is_none()) {
+                return Some(self.order_book().expired_claim(order, part.channel, &part.expired_hold()));
+            }
+            // The payment is about to start, or is in another event, unless the hold has moved on to another attempt.
+            let held = held.filter(|it| it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok());
+            return Some(self.hold_claim(order, held?));
+        };
+        match (payment.deal.as_deref(), &payment.lapsed) {
+            // The old tickets are counted.
+            (Some(Deal::Exchange { .. } | Deal::Move { .. }), _) => None,
+            (Some(Deal::Resale { .. }), _) => {
+                payment.is_awaited_at(self.now_ms).then(|| Claim::resale(order, payment.channel))
+            }
+            (_, Some(expired)) => Some(self.order_book().expired_claim(order, payment.channel, expired)),
+            (_, None) => {
+                let held = held.filter(|it| payment.stage != Stage::Over || it.deadline_ms == PINNED_MS);
+                Some(self.hold_claim(order, held?))
+            }
+        }
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    pub(super) fn order_claim(self, order: OrderId) -> Option<Claim<'a>> {
         let sold = self.sold_seats(order)?;
         let price = self.orders.price_of(order).filter(|_| !self.is_second_hand(order));
-        let mut discounts = price.map_or_else(Vec::new, |it| self.discounts_in(it));
+        let mut discounts = price.map_or_else(Vec::new, |it| self.pricing().discounts_in(it));
         discounts.retain(|discount| !(sold.is_returned && discount.reopens));
         Some(Claim {
             order,
@@ -162,40 +191,18 @@ impl Sale {
         })
     }
 
-    fn unpaid_order_claim(&self, order: OrderId, hold: Option<HoldId>, partner: PartnerId) -> Option<Claim<'_>> {
-        let held = hold.and_then(|id| self.seating.hold(id));
-        let Some(payment) = self.payment(order) else {
-            if let Some(part) = self.late_part(order, self.now_ms).filter(|_| held.is_none()) {
-                return Some(self.expired_claim(order, part.channel, &part.expired_hold()));
-            }
-            // The payment is about to start, or is in another event, unless the hold has moved on to another attempt.
-            let held = held.filter(|it| it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok());
-            return Some(self.hold_claim(order, held?));
-        };
-        match (payment.deal.as_deref(), &payment.lapsed) {
-            // The old tickets are counted.
-            (Some(Deal::Exchange { .. } | Deal::Move { .. }), _) => None,
-            (Some(Deal::Resale { .. }), _) => {
-                payment.is_awaited_at(self.now_ms).then(|| Claim::resale(order, payment.channel))
-            }
-            (_, Some(expired)) => Some(self.expired_claim(order, payment.channel, expired)),
-            (_, None) => {
-                let held = held.filter(|it| payment.stage != Stage::Over || it.deadline_ms == PINNED_MS);
-                Some(self.hold_claim(order, held?))
-            }
-        }
-    }
-
-    fn expired_claim(&self, order: OrderId, channel: ChannelId, expired: &ExpiredHold) -> Claim<'_> {
+    fn expired_claim(self, order: OrderId, channel: ChannelId, expired: &ExpiredHold) -> Claim<'a> {
         Claim {
             tickets: self.seating.limit_usage(&expired.seats).tickets,
-            discounts: self.discounts_in(&expired.price),
+            discounts: self.pricing().discounts_in(&expired.price),
             standing: Standing::Expired,
             ..Claim::resale(order, channel)
         }
     }
+}
 
-    fn discounts_in(&self, price: &Price) -> Vec<Discount<'_>> {
+impl<'a> Pricing<'a> {
+    fn discounts_in(self, price: &Price) -> Vec<Discount<'a>> {
         let list = self.orders.list_of(price);
         let by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
         Vec::from_iter(by_rule.filter_map(|uses| {

@@ -29,7 +29,7 @@ impl Sale {
         if used.is_empty() {
             return success();
         }
-        let (buyer, add_ons) = (self.seating.buyer(partner, hold.buyer), self.add_ons());
+        let (buyer, add_ons) = (self.seating.buyer(partner, hold.buyer), self.catalogue().add_ons());
         let sections = self.seating.remaining_sections(&hold.seats, &SeatRuns::default());
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
         let mut price = Price::clone(prices.hold_price(id).ok_or(Rejection::NoPrices)?);

@@ -38,11 +38,14 @@ impl Sale {
             Arc::make_mut(erased).extend(counted);
         }
     }
+}
 
-    pub(super) fn erased_orders(&self, email: EmailTags) -> impl Iterator<Item = (OrderId, Option<HoldId>)> {
-        let hash = email.mailbox as u32;
-        let all = self.extensions.erased_buyers.iter();
-        all.flat_map(move |it| it.range((hash, OrderId(0))..=(hash, OrderId(u128::MAX))))
-            .map(|((_, order), hold)| (*order, *hold))
-    }
+pub(super) fn erased_orders(
+    erased: Option<&ErasedBuyers>,
+    email: EmailTags,
+) -> impl Iterator<Item = (OrderId, Option<HoldId>)> {
+    let hash = email.mailbox as u32;
+    let all = erased.into_iter();
+    all.flat_map(move |it| it.range((hash, OrderId(0))..=(hash, OrderId(u128::MAX))))
+        .map(|((_, order), hold)| (*order, *hold))
 }

@@ -13,7 +13,7 @@ use crate::sale::Sale;
 impl Sale {
     /// Records whether the buyer has proved an order's address, if a limit counts the order.
     pub(crate) fn note_verification(&mut self, order: OrderId, is_verified: bool) {
-        let purchase = self.first_order(order);
+        let purchase = self.order_book().first_order(order);
         if !is_verified && self.has(Feature::UnverifiedOrders) && self.has_person_limits() {
             self.corrections_mut().unverified.insert(purchase);
         } else if is_verified && self.extensions.corrections.unverified.contains(&purchase) {

@@ -36,6 +36,12 @@ impl Vault {
             Some(Registration { envelope, visitor: number, name: entry.envelope.tags.name })
         })
     }
+
+    /// Returns whether a holder has the name and the document of someone whom this visitor registered.
+    pub(crate) fn is_registered(&self, visitor: u32, holder: &Envelope) -> bool {
+        let entry = self.registration_of(holder.tags.document);
+        entry.is_some_and(|it| (it.visitor, it.name) == (visitor, holder.tags.name))
+    }
 }
 
 impl Sale {
@@ -112,17 +118,11 @@ impl Sale {
     pub(crate) fn check_registered(&self, hold: &Hold, holders: &[(u16, Arc<Envelope>)]) -> Result<(), Rejection> {
         let room = self.room().filter(|_| self.is_high_demand() && self.has(Feature::NamedVisitors));
         match room.and_then(|room| room.status(VisitorId(hold.buyer.0), hold.partner)) {
-            Some(visitor) if holders.iter().any(|(_, it)| !self.is_registered(visitor.number, it)) => {
+            Some(visitor) if holders.iter().any(|(_, it)| !self.vault.is_registered(visitor.number, it)) => {
                 Err(Rejection::NamesDiffer)
             }
             _ => Ok(()),
         }
-    }
-
-    /// Returns whether a holder has the name and the document of someone whom this visitor registered.
-    pub(crate) fn is_registered(&self, visitor: u32, holder: &Envelope) -> bool {
-        let entry = self.vault.registration_of(holder.tags.document);
-        entry.is_some_and(|it| (it.visitor, it.name) == (visitor, holder.tags.name))
     }
 
     /// Removes the visitors whose names are about to be erased. Otherwise their documents could join a second time.

@@ -344,7 +344,6 @@ impl Sale {
     }
 
     pub(super) fn gift_card_key(&self, is_test: bool, number: u32) -> Result<CardKey, Rejection> {
-        let book = self.organiser().map(|it| it.gift_cards.book(is_test));
-        book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)
+        self.organiser().and_then(|it| it.gift_cards.book(is_test).numbers.get(number)).ok_or(Rejection::UnknownVoucher)
     }
 }

@@ -14,6 +14,7 @@ use super::{CardKey, Entry, EntryId, EntryKind, NO_ORDER, NewCode};
 use crate::money::ledger::{Account, Cause};
 use crate::sale::Sale;
 use crate::sale::after_sale::{FundSource, voucher_key};
+use crate::sale::parts::{OrderTerms, StoredValue};
 
 /// It has no 0, 1, I or O, which are easily confused. Sixteen characters make 80 bits.
 const ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
@@ -34,63 +35,39 @@ impl Entry {
 impl Sale {
     /// Returns the code and original value of a card that was sold as a ticket.
     pub fn sold_gift_card(&self, ticket: &Ticket) -> Option<(String, i64)> {
-        let id = self.sold_card_id(ticket)?;
-        let entry = self.gift_entry(id)?;
+        let id = self.stored_value().sold_card_id(ticket)?;
+        let entry = self.stored_value().gift_entry(id)?;
         let code = match entry.new_code {
-            Some(new) => self.later_gift_code(id, new.generation),
-            None => self.gift_code(ticket.order, Some(ticket.number.place)),
+            Some(new) => self.stored_value().later_gift_code(id, new.generation),
+            None => self.stored_value().gift_code(ticket.order, Some(ticket.number.place)),
         };
         Some((code?, entry.credited))
     }
 
     /// If a ticket is a card, replaces its code. It keeps its balance and its reservations.
     pub(crate) fn replace_gift_code(&mut self, ticket: &Ticket) {
-        if let Some(id) = self.sold_card_id(ticket)
-            && let Some(entry) = self.gift_entry(id)
+        if let Some(id) = self.stored_value().sold_card_id(ticket)
+            && let Some(entry) = self.stored_value().gift_entry(id)
             && let generation = entry.new_code.map_or(1, |it| it.generation.saturating_add(1))
-            && let Some(code) = self.later_gift_code(id, generation)
+            && let Some(code) = self.stored_value().later_gift_code(id, generation)
         {
             let (key, ending) = (voucher_key(&code), code.as_bytes().last_chunk().copied());
             self.change_gift_entry(id, |it| it.new_code = Some(NewCode { generation, key, ending }));
         }
     }
 
-    fn later_gift_code(&self, id: EntryId, generation: u32) -> Option<String> {
-        let secret = self.gift_cards()?.secret?;
-        Some(code_from_hash(hash_key((secret, (id, generation)).to_bytes())))
-    }
-
     /// Returns the code of the card that was issued for an order's refunds, and their total.
     pub fn refund_gift_card(&self, order: OrderId) -> Option<(String, i64)> {
-        let code = self.gift_code(order, None)?;
-        let entry = self.gift_entry((self.first_order(order), voucher_key(&code)))?;
+        let code = self.stored_value().gift_code(order, None)?;
+        let entry = self.stored_value().gift_entry((self.order_book().first_order(order), voucher_key(&code)))?;
         Some((code, entry.credited))
     }
 
     /// Returns the event's own vouchers that have not become cards.
     pub fn convertible_vouchers(&self) -> Vec<u128> {
         let all = self.after_sale.vouchers.entries();
-        let own = all.filter(|(key, left)| **left > 0 || self.gift_entry((NO_ORDER, *key)).is_none());
+        let own = all.filter(|(key, left)| **left > 0 || self.stored_value().gift_entry((NO_ORDER, *key)).is_none());
         own.map(|(key, _)| key).collect()
-    }
-
-    /// `place` is `None` for the card of a refund.
-    pub(crate) fn gift_code(&self, order: OrderId, place: Option<u16>) -> Option<String> {
-        let secret = (self.gift_cards()?.secret?, self.rules().test_mode);
-        Some(code_from_hash(hash_key((secret, (order, place)).to_bytes())))
-    }
-
-    pub(crate) fn sold_card_id(&self, ticket: &Ticket) -> Option<EntryId> {
-        let place = self.sells_gift_cards().then_some(ticket.number.place)?;
-        Some((ticket.order, voucher_key(&self.gift_code(ticket.order, Some(place))?)))
-    }
-
-    /// Guards the operations that would pay for or transfer a sold card without checking whether it is spent.
-    pub(crate) fn check_not_gift_cards(&self) -> Result<(), Rejection> {
-        if self.sells_gift_cards() {
-            return Err(Rejection::NotForGiftCards);
-        }
-        Ok(())
     }
 
     pub(crate) fn start_selling_gift_cards(&mut self) {
@@ -119,15 +96,15 @@ impl Sale {
     fn update_sold_cards(&mut self, order: OrderId) {
         let mut valid = Vec::new();
         for ticket in self.tickets(order).unwrap_or_default() {
-            let Some(code) = self.gift_code(order, Some(ticket.number.place)) else {
+            let Some(code) = self.stored_value().gift_code(order, Some(ticket.number.place)) else {
                 continue;
             };
             let id = (order, voucher_key(&code));
-            let known = self.gift_entry(id).map(|it| it.credited);
-            let value = known.or_else(|| self.listed_value(&ticket));
+            let known = self.stored_value().gift_entry(id).map(|it| it.credited);
+            let value = known.or_else(|| self.order_terms().listed_value(&ticket));
             valid.push((id, code, value.unwrap_or(0)));
         }
-        for (id, entry) in self.gift_entries_of(order) {
+        for (id, entry) in self.stored_value().gift_entries_of(order) {
             if entry.kind == EntryKind::Sale && valid.iter().all(|(valid_id, ..)| *valid_id != id) {
                 self.change_issued_card(id, |it| {
                     (it.debited, it.is_disputed, it.reservation) = (it.credited, false, None);
@@ -135,7 +112,7 @@ impl Sale {
             }
         }
         // A partial refund at the provider comes off the remaining cards in proportion.
-        let mut refunded = self.recorded_money(order).map_or(0, |it| it.goodwill);
+        let mut refunded = self.order_book().recorded_money(order).map_or(0, |it| it.goodwill);
         let (mut total, is_disputed) = (sum(valid.iter().map(|(.., value)| *value)), self.is_disputed(order));
         for (id, code, value) in valid {
             let part = prorate(refunded, value, total).min(value);
@@ -148,25 +125,18 @@ impl Sale {
         }
     }
 
-    fn listed_value(&self, ticket: &Ticket) -> Option<i64> {
-        let priced = self.listed_price_of_order(ticket.order)?;
-        let category = self.category_at(ticket.place, priced.price.at_ms);
-        let listed = priced.price_list.list.list_price(category, ticket.kind?);
-        listed.or_else(|| priced.price.list_prices().get(usize::from(ticket.number.place)).copied())
-    }
-
     /// A buyer cannot have both a chargeback and a card for the same payment.
     fn update_refund_cards(&mut self, payment: OrderId) {
-        let Some(charge) = self.charge_of(FundSource::Payment { order: payment }) else {
+        let Some(charge) = self.order_book().charge_of(FundSource::Payment { order: payment }) else {
             return;
         };
         let is_disputed = charge.is_disputed() || self.is_suspended(payment, FundSource::Payment { order: payment });
         let mut lost = if charge.is_lost() { charge.disputed() } else { 0 };
-        for order in self.orders_funded_by(payment) {
+        for order in self.order_book().orders_funded_by(payment) {
             if let Some((code, value)) = self.refund_gift_card(order) {
                 let part = lost.min(value);
                 lost = lost.saturating_sub(part);
-                self.change_issued_card((self.first_order(order), voucher_key(&code)), |it| {
+                self.change_issued_card((self.order_book().first_order(order), voucher_key(&code)), |it| {
                     (it.debited, it.is_disputed) = (it.debited.max(part), is_disputed);
                 });
             }
@@ -175,9 +145,9 @@ impl Sale {
 
     /// Takes money that was refunded at the provider off the cards that were issued for it.
     pub(crate) fn withdraw_refund_cards(&mut self, payment: OrderId, mut amount: i64) {
-        for order in self.orders_funded_by(payment) {
+        for order in self.order_book().orders_funded_by(payment) {
             if let Some((code, _)) = self.refund_gift_card(order) {
-                self.change_issued_card((self.first_order(order), voucher_key(&code)), |it| {
+                self.change_issued_card((self.order_book().first_order(order), voucher_key(&code)), |it| {
                     let part = amount.min(it.net());
                     (it.debited, amount) = (it.debited.saturating_add(part), amount.saturating_sub(part));
                 });
@@ -188,7 +158,7 @@ impl Sale {
     /// Returns the card for an order's refunds, which starts empty.
     pub(crate) fn open_refund_card(&mut self, order: OrderId, code: &str) -> FundSource {
         let key = voucher_key(code);
-        self.change_gift_entry((self.first_order(order), key), |it| it.issue(EntryKind::Refund, code));
+        self.change_gift_entry((self.order_book().first_order(order), key), |it| it.issue(EntryKind::Refund, code));
         FundSource::Voucher { key }
     }
 
@@ -200,7 +170,7 @@ impl Sale {
 
     pub(crate) fn check_gift_card_import(&self, organiser: SaleId, key: CardKey) -> Result<(), Rejection> {
         self.check_gift_organiser(organiser)?;
-        let issued = self.gift_entry((NO_ORDER, key)).map_or(0, |it| it.net());
+        let issued = self.stored_value().gift_entry((NO_ORDER, key)).map_or(0, |it| it.net());
         if issued > 0 || self.voucher(key).is_some_and(|left| left > 0) {
             return Err(Rejection::ReferenceInUse);
         }
@@ -232,5 +202,40 @@ impl Sale {
     pub(crate) fn withdraw_imported_gift_card(&mut self, key: CardKey) {
         self.change_issued_card((NO_ORDER, key), |it| it.debited = it.credited);
         self.post(Cause::Transfer, NO_ORDER);
+    }
+}
+
+impl StoredValue<'_> {
+    fn later_gift_code(self, id: EntryId, generation: u32) -> Option<String> {
+        let secret = self.gift_cards?.secret?;
+        Some(code_from_hash(hash_key((secret, (id, generation)).to_bytes())))
+    }
+
+    /// `place` is `None` for the card of a refund.
+    pub(crate) fn gift_code(self, order: OrderId, place: Option<u16>) -> Option<String> {
+        let secret = (self.gift_cards?.secret?, self.book.seating.rules().test_mode);
+        Some(code_from_hash(hash_key((secret, (order, place)).to_bytes())))
+    }
+
+    pub(crate) fn sold_card_id(self, ticket: &Ticket) -> Option<EntryId> {
+        let place = self.sells_gift_cards().then_some(ticket.number.place)?;
+        Some((ticket.order, voucher_key(&self.gift_code(ticket.order, Some(place))?)))
+    }
+
+    /// Guards the operations that would pay for or transfer a sold card without checking whether it is spent.
+    pub(crate) fn check_not_gift_cards(self) -> Result<(), Rejection> {
+        if self.sells_gift_cards() {
+            return Err(Rejection::NotForGiftCards);
+        }
+        Ok(())
+    }
+}
+
+impl OrderTerms<'_> {
+    fn listed_value(self, ticket: &Ticket) -> Option<i64> {
+        let priced = self.book.pricing().listed_price_of_order(ticket.order)?;
+        let category = self.catalogue().category_at(ticket.place, priced.price.at_ms);
+        let listed = priced.price_list.list.list_price(category, ticket.kind?);
+        listed.or_else(|| priced.price.list_prices().get(usize::from(ticket.number.place)).copied())
     }
 }

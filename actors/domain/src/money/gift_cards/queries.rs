@@ -101,7 +101,8 @@ impl CardView {
 
     /// Returns the most that the card can pay in an event.
     pub fn spendable(&self, sale: &Sale, event: SaleId, hold: Option<HoldId>) -> i64 {
-        if self.is_blocked || self.is_disputed() || self.unit != sale.money_unit() || sale.sells_gift_cards() {
+        if self.is_blocked || self.is_disputed() || self.unit != sale.pricing().money_unit() || sale.sells_gift_cards()
+        {
             return 0;
         }
         self.available_to(event, hold)

@@ -9,6 +9,7 @@ use onsale_core::violation::InvariantReporter;
 use super::{EntryId, GiftCards, NO_ORDER, Report};
 use crate::command::Message;
 use crate::sale::Sale;
+use crate::sale::parts::StoredValue;
 
 impl GiftCards {
     pub fn without_orders(&self) -> Arc<GiftCards> {
@@ -96,7 +97,7 @@ impl Sale {
     pub(crate) fn recount_gift_cards(&mut self, organiser: SaleId) {
         self.drop_orphaned_reservations();
         let own = self.gift_cards().filter(|it| it.organiser == organiser);
-        let report = self.gift_report(own.into_iter().flat_map(GiftCards::entries).collect());
+        let report = self.stored_value().gift_report(own.into_iter().flat_map(GiftCards::entries).collect());
         self.send(organiser, Message::GiftCardReport { report: Report { is_complete: true, ..report } });
     }
 
@@ -107,9 +108,11 @@ impl Sale {
             self.gift_cards_mut().drop_reservation(id);
         }
     }
+}
 
-    pub(crate) fn check_gift_cards(&self, report: &mut InvariantReporter<'_>) {
-        let Some(cards) = self.gift_cards() else {
+impl StoredValue<'_> {
+    pub(crate) fn check_gift_cards(self, report: &mut InvariantReporter<'_>) {
+        let Some(cards) = self.gift_cards else {
             return;
         };
         let mut rebuilt = Arc::unwrap_or_clone(cards.without_orders());

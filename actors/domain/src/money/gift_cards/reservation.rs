@@ -12,6 +12,7 @@ use super::{CardKey, EntryId, Reservation};
 use crate::protocol::Serial;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::StoredValue;
 
 /// A command is refused if the organiser has not answered within this time.
 const WAIT_MS: u64 = 2_000;
@@ -25,26 +26,9 @@ impl Reservation {
 }
 
 impl Sale {
-    /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
-    /// escape a chargeback.
-    pub(crate) fn gift_card_credit(&self, hold: HoldId, available: i64) -> i64 {
-        match self.price_of_hold(hold).filter(|_| !self.sells_gift_cards()) {
-            Some(priced) if available >= priced.price.total => priced.price.total,
-            Some(priced) => priced.price_list.list.round_down_to_step(available.max(0)),
-            None => 0,
-        }
-    }
-
-    /// Returns the card that is reserved for a hold and its future order, and the amount.
-    pub(crate) fn reserved_gift_card(&self, hold: HoldId, order: OrderId) -> Option<(CardKey, i64)> {
-        let id @ (reserved_for, key) = self.gift_cards()?.holds.get(hold)?;
-        let amount = self.gift_entry(id)?.reserved();
-        (reserved_for == order && amount > 0).then_some((key, amount))
-    }
-
     /// Takes reserved money from a card, and drafts it.
     pub(crate) fn spend_gift_card(&mut self, hold: HoldId, order: OrderId, amount: i64) -> Option<Fund> {
-        let (key, _) = self.reserved_gift_card(hold, order).filter(|_| amount > 0)?;
+        let (key, _) = self.stored_value().reserved_gift_card(hold, order).filter(|_| amount > 0)?;
         self.change_gift_entry((order, key), |entry| {
             entry.debited = entry.debited.saturating_add(amount);
             entry.reservation = None;
@@ -59,7 +43,7 @@ impl Sale {
         hold: Option<HoldId>,
         limit: i64,
     ) -> Result<(), Rejection> {
-        let existing = self.gift_entry(id).and_then(|it| it.reservation);
+        let existing = self.stored_value().gift_entry(id).and_then(|it| it.reservation);
         if existing.is_some_and(|it| it.hold != hold) {
             return Err(Rejection::OrderIdInUse);
         }
@@ -96,7 +80,7 @@ impl Sale {
             return Ok(());
         };
         self.gift_cards().ok_or(Rejection::UnknownVoucher)?;
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         self.request_gift_reservation((order, key), Some(hold), amount)
     }
 
@@ -122,20 +106,15 @@ impl Sale {
                 self.release_gift_card(hold, None);
             }
         }
-        while self.gift_cards_due_ms() <= self.now_ms
+        while self.stored_value().gift_cards_due_ms() <= self.now_ms
             && let Some((_, id)) = self.gift_cards_mut().deadlines.pop_first()
         {
             self.end_gift_reservation(id);
         }
     }
 
-    #[inline]
-    pub(crate) fn gift_cards_due_ms(&self) -> u64 {
-        self.gift_cards().and_then(|it| it.deadlines.first()).map_or(u64::MAX, |(at_ms, _)| *at_ms)
-    }
-
     pub(super) fn decide_gift_reservation(&mut self, id: EntryId, request: Serial, is_granted: bool) {
-        if let Some(mut entry) = self.gift_entry(id)
+        if let Some(mut entry) = self.stored_value().gift_entry(id)
             && let Some(reservation) = entry.reservation.as_mut().filter(|it| it.request == request)
         {
             reservation.is_granted = Some(is_granted);
@@ -145,10 +124,34 @@ impl Sale {
 
     /// A pinned hold keeps its reservation, because a prepared part of a basket must not fail.
     pub(super) fn revoke_gift_reservation(&mut self, id: EntryId, request: Serial) {
-        let reservation = self.gift_entry(id).and_then(|it| it.reservation);
+        let reservation = self.stored_value().gift_entry(id).and_then(|it| it.reservation);
         let hold = reservation.filter(|it| it.request == request).and_then(|it| self.hold(it.hold?));
         if hold.is_some_and(|it| it.deadline_ms != PINNED_MS) {
             self.end_gift_reservation(id);
         }
+    }
+}
+
+impl StoredValue<'_> {
+    /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
+    /// escape a chargeback.
+    pub(crate) fn gift_card_credit(self, hold: HoldId, available: i64) -> i64 {
+        match self.book.pricing().price_of_hold(hold).filter(|_| !self.sells_gift_cards()) {
+            Some(priced) if available >= priced.price.total => priced.price.total,
+            Some(priced) => priced.price_list.list.round_down_to_step(available.max(0)),
+            None => 0,
+        }
+    }
+
+    /// Returns the card that is reserved for a hold and its future order, and the amount.
+    pub(crate) fn reserved_gift_card(self, hold: HoldId, order: OrderId) -> Option<(CardKey, i64)> {
+        let id @ (reserved_for, key) = self.gift_cards?.holds.get(hold)?;
+        let amount = self.gift_entry(id)?.reserved();
+        (reserved_for == order && amount > 0).then_some((key, amount))
+    }
+
+    #[inline]
+    pub(crate) fn gift_cards_due_ms(self) -> u64 {
+        self.gift_cards.and_then(|it| it.deadlines.first()).map_or(u64::MAX, |(at_ms, _)| *at_ms)
     }
 }

@@ -11,6 +11,7 @@ use crate::money::invoicing::{Invoice, InvoiceAmounts, InvoiceKind};
 use crate::orders::outbox::OutboxTopic;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
+use crate::sale::parts::Contacts;
 
 /// An unpaid order with this many documents is not corrected again until it is paid.
 const UNPAID_DOCUMENTS_MAX: usize = 40;
@@ -86,7 +87,8 @@ impl Sale {
         }
         let unpaid = orders.iter().copied().filter(|order| {
             self.orders.get(*order).is_none()
-                && (self.billed_checkout(*order).is_some() || current_advance(self.filed_invoices(*order)).is_some())
+                && (self.contacts().billed_checkout(*order).is_some()
+                    || current_advance(self.filed_invoices(*order)).is_some())
         });
         *cursor =
             Cursor { epoch, outbox: self.outbox_len(), vault: self.vault.total_stored(), unpaid: unpaid.collect() };
@@ -99,8 +101,8 @@ impl Sale {
         if filed.is_empty() && self.invoices(order).is_empty() {
             // A lapsed transfer counts too, because a leader may have failed just after filing its invoice.
             return !self.extensions.invoices.contains_key(&order)
-                && self.billed_checkout(order).is_some_and(|(hold, _)| {
-                    self.awaited_basket(hold) == Some(order)
+                && self.contacts().billed_checkout(order).is_some_and(|(hold, _)| {
+                    self.commitments().awaited_basket(hold) == Some(order)
                         || self.payment(order).is_some_and(|it| it.transfer().is_some())
                 });
         }
@@ -156,9 +158,10 @@ impl Sale {
 
     /// Voids an advance invoice whose hold has ended or whose customer has changed, and drafts one that is due.
     fn advance_drafts(&self, order: OrderId, filed: &[Arc<Document>]) -> Vec<Draft> {
-        let wanted = self.billed_checkout(order).filter(|(hold, _)| {
+        let wanted = self.contacts().billed_checkout(order).filter(|(hold, _)| {
             let is_awaited = self.payment(order).is_some_and(|it| it.is_processing() && it.transfer().is_some());
-            filed.len() < UNPAID_DOCUMENTS_MAX && (is_awaited || self.awaited_basket(*hold) == Some(order))
+            filed.len() < UNPAID_DOCUMENTS_MAX
+                && (is_awaited || self.commitments().awaited_basket(*hold) == Some(order))
         });
         let mut drafts = Vec::new();
         if let Some((hold, advance)) = current_advance(filed) {
@@ -179,9 +182,9 @@ impl Sale {
                 is_credit_note: false,
                 is_legacy: false,
                 issued_at_ms: self.date_of(self.now_ms),
-                service_at_ms: self.service_at_ms(held.seats.as_slice().iter().map(|run| run.section)),
+                service_at_ms: self.calendar().service_at_ms(held.seats.as_slice().iter().map(|run| run.section)),
                 customer: Some(Arc::clone(customer)),
-                amounts: self.held_amounts(held)?,
+                amounts: self.order_terms().held_amounts(held)?,
             })
         }));
         drafts
@@ -201,15 +204,6 @@ impl Sale {
         Some(draft).filter(|it| !it.amounts.lines.is_empty())
     }
 
-    /// Returns the hold and the contact of an unpaid order that has a billing address.
-    fn billed_checkout(&self, order: OrderId) -> Option<(HoldId, &Arc<Envelope>)> {
-        let entry = self.contact_entry(order).filter(|it| it.envelope.tags.invoice_to != 0)?;
-        match entry.origin {
-            Origin::Checkout { hold, .. } => Some((hold?, &entry.envelope)),
-            _ => None,
-        }
-    }
-
     /// Invoices a new order that has lost its billing address since its advance invoice, so that refunds are credited.
     pub(crate) fn keep_advance_invoice(&mut self, order: OrderId) {
         if current_advance(self.filed_invoices(order)).is_some()
@@ -219,6 +213,17 @@ impl Sale {
         {
             let erased = self.vault.push(None);
             self.issue(order, self.new_invoice(order, erased));
+        }
+    }
+}
+
+impl<'a> Contacts<'a> {
+    /// Returns the hold and the contact of an unpaid order that has a billing address.
+    fn billed_checkout(self, order: OrderId) -> Option<(HoldId, &'a Arc<Envelope>)> {
+        let entry = self.contact_entry(order).filter(|it| it.envelope.tags.invoice_to != 0)?;
+        match entry.origin {
+            Origin::Checkout { hold, .. } => Some((hold?, &entry.envelope)),
+            _ => None,
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::orders::outbox::{OutboxEntry, OutboxTopic};
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
 use crate::sale::after_sale::Reversal;
+use crate::sale::parts::{Calendar, Contacts, OrderBook};
 
 /// The maximum number of corrections to the customer on one order's invoice.
 const CORRECTIONS_MAX: usize = 20;
@@ -35,7 +36,7 @@ pub struct IssuedInvoice {
 
 impl Sale {
     pub fn invoices(&self, order: OrderId) -> &[Invoice] {
-        self.after_sale_record(order).map_or(&[], |record| &record.invoices)
+        self.order_book().invoices(order)
     }
 
     pub fn invoice_in_outbox(&self, index: u32) -> Option<IssuedInvoice> {
@@ -53,24 +54,6 @@ impl Sale {
             document: document.clone(),
             balance: Invoice::balance(documents),
         })
-    }
-
-    /// Refuses a contact that would correct an invoice once too often.
-    pub(crate) fn check_invoice_address(&self, order: OrderId, contact: &Envelope) -> Result<(), Rejection> {
-        let corrections = self.invoices(order).iter().filter(|it| it.kind == InvoiceKind::Cancellation);
-        if corrections.count() >= CORRECTIONS_MAX && self.is_new_customer(order, contact) {
-            return Err(Rejection::TooMuchToKeep { max: CORRECTIONS_MAX as u32 });
-        }
-        Ok(())
-    }
-
-    /// Returns whether `contact` differs from the last invoice's customer. A contact without an invoice address (a tag
-    /// of 0) leaves that invoice in force.
-    fn is_new_customer(&self, order: OrderId, contact: &Envelope) -> bool {
-        // Contacts are encrypted, so compare their `tags`, which are keyed hashes.
-        let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
-        let previous = self.vault.envelope(self.invoices(order).last().map(|it| it.customer));
-        contact.tags.invoice_to != 0 && previous.is_none_or(|previous| customer(previous) != customer(contact))
     }
 
     /// Marks an order so that its invoice is updated when the command ends. Call this before changing the order.
@@ -92,7 +75,7 @@ impl Sale {
             // If the command changed the customer, cancel any existing invoice and issue a new one.
             if let Some(customer) = self.after_sale_record(order).and_then(|record| record.contact)
                 && Some(customer) != contact_before
-                && self.contact(order).is_some_and(|it| self.is_new_customer(order, it))
+                && self.contact(order).is_some_and(|it| self.contacts().is_new_customer(order, it))
             {
                 let invoiced = Invoice::balance(self.invoices(order));
                 self.issue_credit_note(order, InvoiceKind::Cancellation, invoiced);
@@ -150,18 +133,12 @@ impl Sale {
         }
     }
 
-    /// Returns the start of the first time slot among the sections, or else of the event.
-    pub(crate) fn service_at_ms(&self, sections: impl Iterator<Item = u16>) -> Option<u64> {
-        let slots = sections.filter_map(|section| self.slot(section));
-        slots.map(|slot| slot.starts_ms).min().or(self.event_starts_ms())
-    }
-
     pub(crate) fn new_invoice(&self, order: OrderId, customer: u32) -> Invoice {
         Invoice {
             kind: InvoiceKind::Invoice,
             at_ms: self.now_ms,
             customer,
-            service_at_ms: self.service_at_ms(self.sections_of(order).into_iter()),
+            service_at_ms: self.calendar().service_at_ms(self.order_book().sections_of(order).into_iter()),
             amounts: self.paid_amounts(order),
             status: self.invoiced_order(order),
         }
@@ -182,9 +159,10 @@ impl Sale {
     }
 
     pub(crate) fn issue(&mut self, order: OrderId, document: Invoice) {
-        if self.has_money_history(order) {
+        if self.order_book().has_money_history(order) {
             // Store the amounts now: money retained at log level 2 is inferred from state that other orders can change.
-            self.put_money(order, self.money_of(order));
+            let money = self.money_of(order);
+            self.edit_orders().put_money(order, money);
         }
         if let Some(record) = self.orders.get(order)
             && document.kind != InvoiceKind::CarriedOver
@@ -202,5 +180,39 @@ impl Sale {
             record.invoices.reserve_exact(1);
             record.invoices.push(document);
         });
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    pub(crate) fn invoices(self, order: OrderId) -> &'a [Invoice] {
+        self.after_sale_record(order).map_or(&[], |record| &record.invoices)
+    }
+}
+
+impl Contacts<'_> {
+    /// Refuses a contact that would correct an invoice once too often.
+    pub(crate) fn check_invoice_address(self, order: OrderId, contact: &Envelope) -> Result<(), Rejection> {
+        let corrections = self.book.invoices(order).iter().filter(|it| it.kind == InvoiceKind::Cancellation);
+        if corrections.count() >= CORRECTIONS_MAX && self.is_new_customer(order, contact) {
+            return Err(Rejection::TooMuchToKeep { max: CORRECTIONS_MAX as u32 });
+        }
+        Ok(())
+    }
+
+    /// Returns whether `contact` differs from the last invoice's customer. A contact without an invoice address (a tag
+    /// of 0) leaves that invoice in force.
+    fn is_new_customer(self, order: OrderId, contact: &Envelope) -> bool {
+        // Contacts are encrypted, so compare their `tags`, which are keyed hashes.
+        let customer = |it: &Envelope| (it.tags.name, it.tags.invoice_to);
+        let previous = self.vault.envelope(self.book.invoices(order).last().map(|it| it.customer));
+        contact.tags.invoice_to != 0 && previous.is_none_or(|previous| customer(previous) != customer(contact))
+    }
+}
+
+impl Calendar<'_> {
+    /// Returns the start of the first time slot among the sections, or else of the event.
+    pub(crate) fn service_at_ms(self, sections: impl Iterator<Item = u16>) -> Option<u64> {
+        let slots = sections.filter_map(|section| self.timetable.slot(section));
+        slots.map(|slot| slot.starts_ms).min().or(self.event_starts_ms())
     }
 }

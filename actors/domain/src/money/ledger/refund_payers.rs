@@ -10,24 +10,19 @@ use crate::orders::purchase::{Share, SourceKind};
 use crate::orders::till::{TillEntry, counter_of};
 use crate::sale::Sale;
 use crate::sale::after_sale::{FundSource, Reversal, ReversalReason};
+use crate::sale::parts::OrderBook;
 
 impl Sale {
-    /// Returns an order's entries in the tills of others than its partner.
-    fn other_till_entries(&self, order: OrderId) -> impl DoubleEndedIterator<Item = &TillEntry> {
-        let own_counter = self.orders.get(order).map(|it| counter_of(it.partner));
-        self.till_entries(order).filter(move |it| Some(counter_of(it.tender.seller)) != own_counter)
-    }
-
     /// Returns the counter that pays an order's owed refunds in place of its partner, because it took money for it.
     /// Refunding a ticket does not make a counter the payer, because the partner may have been asked already.
     pub fn refunding_counter(&self, order: OrderId) -> Option<PartnerId> {
         let collector = |order| {
-            let last = self.other_till_entries(order).rfind(|it| it.amount > 0)?;
+            let last = self.order_book().other_till_entries(order).rfind(|it| it.amount > 0)?;
             Some(counter_of(last.tender.seller))
         };
         let inherited = || {
-            (self.collected_by_other_counters(order) > 0)
-                .then(|| collector(self.first_order(order)).unwrap_or(PartnerId(0)))
+            (self.order_book().collected_by_other_counters(order) > 0)
+                .then(|| collector(self.order_book().first_order(order)).unwrap_or(PartnerId(0)))
         };
         // An order from an exchange inherits the counter of its purchase. A lease has none.
         let own_counter = counter_of(self.orders.get(order)?.partner);
@@ -48,7 +43,7 @@ impl Sale {
     pub fn refunded_by_partner(&self, order: OrderId) -> i64 {
         let flows = self.partner_cash_flows(order).into_iter();
         let refunds = paid_out(flows.map(|(_, amount)| amount));
-        let paid_by_counters = paid_out(self.other_till_entries(order).map(|it| it.amount));
+        let paid_by_counters = paid_out(self.order_book().other_till_entries(order).map(|it| it.amount));
         let owed_by_counter = self.refunding_counter(order).map_or(0, |_| self.debt(Creditor::Buyer { order }));
         refunds.saturating_sub(paid_by_counters).saturating_sub(owed_by_counter).max(0)
     }
@@ -59,12 +54,12 @@ impl Sale {
         // The most that the partner can have paid of a reversal: what no counter paid at once or was left to pay.
         let partner_max = |it: &Reversal| {
             // `Sale::reverse` leaves such a refund owed. It stays the counter's, whichever till pays it later.
-            let was_owed =
-                it.reason != ReversalReason::Requested || it.by_partner <= self.collected_by_other_counters(order);
+            let was_owed = it.reason != ReversalReason::Requested
+                || it.by_partner <= self.order_book().collected_by_other_counters(order);
             if has_counter && was_owed {
                 return 0;
             }
-            let entries = self.other_till_entries(order).filter(|entry| entry.at_ms == it.at_ms);
+            let entries = self.order_book().other_till_entries(order).filter(|entry| entry.at_ms == it.at_ms);
             it.by_partner.saturating_sub(paid_out(entries.map(|entry| entry.amount))).max(0)
         };
         // A counter takes over only what is still owed, so the partner's total covers the oldest refunds.
@@ -79,10 +74,18 @@ impl Sale {
 
     /// Returns whether an order, or the purchase that it descends from, was paid by bank transfer to any event.
     pub fn is_paid_by_transfer(&self, order: OrderId) -> bool {
-        let first = self.first_order(order);
+        let first = self.order_book().first_order(order);
         let is_transfer = |source| self.source_kind(source) == SourceKind::BankTransfer;
         [order, first].into_iter().any(|order| is_transfer(FundSource::Payment { order }))
             || self.purchase(first).is_some_and(|it| it.has_borrowed_transfer)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns an order's entries in the tills of others than its partner.
+    fn other_till_entries(self, order: OrderId) -> impl DoubleEndedIterator<Item = &'a TillEntry> {
+        let own_counter = self.orders.get(order).map(|it| counter_of(it.partner));
+        self.till_entries(order).filter(move |it| Some(counter_of(it.tender.seller)) != own_counter)
     }
 }
 

@@ -93,7 +93,8 @@ impl Sale {
             sum(own.map(|(_, amount)| amount))
         };
         let price = self.orders.price_of(order);
-        let unreferred = price.and_then(|price| self.shares_with(order, price, &self.sections_of(order), None));
+        let unreferred =
+            price.and_then(|price| self.shares_with(order, price, &self.order_book().sections_of(order), None));
         match earned(&unreferred.unwrap_or_default().posted()) {
             0 => earned(posted),
             other => {

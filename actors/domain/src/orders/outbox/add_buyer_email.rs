@@ -28,7 +28,7 @@ impl Sale {
             *newest = policy;
         }
         self.sync_positions();
-        if let Ok(position) = self.position_mut(destination) {
+        if let Ok(position) = self.after_sale.header.position_mut(destination) {
             position.next = position.next.min(next);
         }
         success()

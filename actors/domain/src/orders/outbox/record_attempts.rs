@@ -36,7 +36,7 @@ impl Sale {
         }
         let is_valid =
             attempts.resets == self.reset_count() && (attempts.from..=self.outbox_len()).contains(&attempts.next);
-        let position = self.position_mut(&attempts.destination)?;
+        let position = self.after_sale.header.position_mut(&attempts.destination)?;
         if !is_valid || position.next != attempts.from {
             return success();
         }

@@ -28,7 +28,7 @@ impl Sale {
     pub(crate) fn record_delivery(&mut self, delivery: &Delivery) -> CommandResult {
         let is_valid =
             delivery.resets == self.reset_count() && (delivery.from..=self.outbox_len()).contains(&delivery.next);
-        let position = self.position_mut(&delivery.destination)?;
+        let position = self.after_sale.header.position_mut(&delivery.destination)?;
         if is_valid && position.next == delivery.from {
             (position.next, position.previous) = (delivery.next, delivery.previous);
             position.set_aside.extend(&delivery.set_aside);

@@ -6,10 +6,11 @@ use onsale_core::rejection::Rejection;
 use crate::command::service::{CommandResult, success};
 use crate::orders::outbox::OutboxCursor;
 use crate::sale::Sale;
+use crate::sale::after_sale::AfterSaleHeader;
 
 impl Sale {
     pub(crate) fn rewind_post(&mut self, destination: &str, next: u32) -> CommandResult {
-        let position = self.position_mut(destination)?;
+        let position = self.after_sale.header.position_mut(destination)?;
         if next < position.next {
             // The later messages will be sent again, so drop them from the failure and retry lists. `set_aside` is the
             // failure list of older releases.
@@ -27,9 +28,11 @@ impl Sale {
         }
         success()
     }
+}
 
+impl AfterSaleHeader {
     pub(crate) fn position_mut(&mut self, destination: &str) -> Result<&mut OutboxCursor, Rejection> {
-        let found = self.after_sale.header.positions.iter_mut().find(|it| it.destination == destination);
+        let found = self.positions.iter_mut().find(|it| it.destination == destination);
         found.ok_or(Rejection::UnknownDestination)
     }
 }

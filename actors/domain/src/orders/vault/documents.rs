@@ -12,8 +12,10 @@ use onsale_core::orders::Stage;
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::Ticket;
 
+use crate::event::policy::Policy;
 use crate::orders::vault::{Envelope, Origin, Tag};
 use crate::sale::Sale;
+use crate::sale::parts::{Contacts, Seats};
 
 /// A ticket, paid or not, for which a document is given.
 #[derive(Clone, Copy)]
@@ -44,8 +46,9 @@ impl Sale {
         hold: Option<HoldId>,
         holders: &[(u16, Arc<Envelope>)],
     ) -> Result<(), Rejection> {
-        let claims =
-            holders.iter().map(|(place, holder)| (self.unpaid_claim(order, hold, *place), holder.tags.document));
+        let claims = holders
+            .iter()
+            .map(|(place, holder)| (self.seats().unpaid_claim(order, hold, *place), holder.tags.document));
         self.check_claims(&claims.collect::<Vec<_>>())
     }
 
@@ -62,36 +65,43 @@ impl Sale {
             let paid = paid.filter(|old| (old.order, old.place) != (new.order, new.place));
             // Another attempt to pay for the same hold replaces the earlier ones.
             let unpaid = self
+                .contacts()
                 .unpaid_claims(*document)
                 .filter(|old| old.order != new.order && (old.hold.is_none() || old.hold != new.hold));
             let mut others = earlier.map(|(claim, _)| *claim).chain(paid).chain(unpaid);
-            if others.any(|old| self.claims_conflict(old, *new)) {
+            if others.any(|old| self.policy().claims_conflict(old, *new)) {
                 return Err(Rejection::DocumentInUse { place: new.place.saturating_add(1) });
             }
         }
         Ok(())
     }
+}
 
-    fn unpaid_claim(&self, order: OrderId, hold: Option<HoldId>, place: u16) -> Claim {
-        let runs = hold.and_then(|id| Some(self.seating.primary_places(&self.hold(id)?.seats)));
+impl Seats<'_> {
+    fn unpaid_claim(self, order: OrderId, hold: Option<HoldId>, place: u16) -> Claim {
+        let runs = hold.and_then(|id| Some(self.seating.primary_places(&self.seating.hold(id)?.seats)));
         let seat = runs.as_deref().and_then(|runs| self.places_of(runs).nth(place.into()));
         Claim { order, hold, place, section: seat.map(|seat| seat.section) }
     }
+}
 
+impl Contacts<'_> {
     /// Returns the document's claims from checkouts that can still be paid.
-    fn unpaid_claims(&self, document: Tag) -> impl Iterator<Item = Claim> {
+    fn unpaid_claims(self, document: Tag) -> impl Iterator<Item = Claim> {
         self.vault.tagged(document, 0).filter_map(move |number| {
             let Origin::Checkout { order, hold, place, .. } = self.vault.get(number)?.origin else {
                 return None;
             };
-            let can_be_paid = match self.payment(order) {
+            let can_be_paid = match self.book.payment(order) {
                 Some(payment) => payment.stage == Stage::Awaiting,
-                None => self.hold(hold?).is_some(),
+                None => self.book.seating.hold(hold?).is_some(),
             };
-            place.filter(|_| can_be_paid).map(|place| self.unpaid_claim(order, hold, place))
+            place.filter(|_| can_be_paid).map(|place| self.book.seats().unpaid_claim(order, hold, place))
         })
     }
+}
 
+impl Policy {
     /// Returns whether one document cannot have both tickets, according to the rule at the top of this file.
     fn claims_conflict(&self, old: Claim, new: Claim) -> bool {
         let inventory = self.inventory();

@@ -16,7 +16,8 @@ use crate::sale::Sale;
 impl Sale {
     /// Remembers a waiting hold as it is now, and forgets those that can no longer be paid.
     pub(super) fn remember_part(&mut self, basket: &Arc<Basket>, own: BasketPart) {
-        let is_waiting = self.has(Feature::BookingDays) && self.awaited_basket(own.hold) == Some(basket.order);
+        let is_waiting =
+            self.has(Feature::BookingDays) && self.commitments().awaited_basket(own.hold) == Some(basket.order);
         let Some((hold, priced)) = self.hold(own.hold).zip(self.price_of_hold(own.hold)).filter(|_| is_waiting) else {
             return;
         };
@@ -27,7 +28,7 @@ impl Sale {
             channel: hold.channel,
             seats: hold.seats.as_slice().to_vec(),
             price: priced.price,
-            gift_card: self.reserved_gift_card(own.hold, basket.order),
+            gift_card: self.stored_value().reserved_gift_card(own.hold, basket.order),
             until_ms: hold.deadline_ms.saturating_add(LATE_PAYMENT_MS),
         };
         let now_ms = self.now_ms;
@@ -49,10 +50,10 @@ impl Sale {
         until_ms: u64,
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
-        let part = self.late_part(order, self.now_ms).ok_or(Rejection::UnknownPayment)?.clone();
+        let part = self.commitments().late_part(order, self.now_ms).ok_or(Rejection::UnknownPayment)?.clone();
         let (id, partner) = (part.own.hold, part.basket.partner);
         let until_ms = until_ms.saturating_add(MARGIN_MS);
-        if self.awaited_basket(id) == Some(order) {
+        if self.commitments().awaited_basket(id) == Some(order) {
             self.reserve_gift_card_again(id, order, part.gift_card)?;
             let held = self.seating.check_hold(id, partner)?;
             self.keep_hold_until(held, until_ms, changes);

@@ -39,7 +39,7 @@ impl Sale {
         self.check_unpinned_checkout(own.hold, order, partner)?;
         let held = self.check_basket_part(basket, own)?;
         let new = self.orders.check_new(order)?;
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         self.orders.check_payment_capacity()?;
         if money.amount > 0 && provider.is_empty() {
             return Err(Rejection::PriceAboveMaximum { total: money.amount.unsigned_abs() });
@@ -50,7 +50,7 @@ impl Sale {
         } else {
             None
         };
-        let has_gift_card = self.basket_credit(basket, own)? > 0;
+        let has_gift_card = self.stored_value().basket_credit(basket, own)? > 0;
         self.release_gift_card(own.hold, has_gift_card.then_some(order));
         if event != basket.first() {
             return success();

@@ -24,6 +24,7 @@ use crate::orders::purchase::SourceKind;
 use crate::protocol::{Finding, Plan, Refusal};
 use crate::returns::BasketShare;
 use crate::sale::Sale;
+use crate::sale::parts::{Calendar, Commitments};
 
 /// After an abort, the buyer has this long to buy the remaining parts.
 const RETRY_MS: u64 = 300_000;
@@ -33,7 +34,7 @@ pub struct BasketWork {
     pub basket: Arc<Basket>,
     /// `None` if the basket is free.
     pub charge: Option<ChargeName>,
-    /// Where the first event sends its notifications. See `Sale::notification_routes`.
+    /// Where the first event sends its notifications. See `Calendar::notification_routes`.
     pub routes: Vec<String>,
 }
 
@@ -49,7 +50,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         self.move_deadline(held, PINNED_MS, changes);
-        let routes = self.notification_routes();
+        let routes = self.calendar().notification_routes();
         let plan = Plan {
             coordinator: basket.first(),
             participants: basket.others().map(|part| part.event).collect(),
@@ -60,36 +61,36 @@ impl Sale {
 
     /// Rechecks the first event's part once the money has arrived.
     pub(crate) fn check_paid_basket(&self, order: OrderId) -> Option<(Arc<Basket>, CheckedHold)> {
-        let record = self.basket_record(order)?;
+        let record = self.commitments().basket_record(order)?;
         let held = self.check_basket_part(&record.basket, record.own).ok()?;
         Some((Arc::clone(&record.basket), held))
     }
 
     /// Returns whether this event still waits for another in the purchase of a basket.
     pub fn is_basket_settling(&self, order: OrderId) -> bool {
-        self.open_baskets().any(|(_, basket)| basket.order == order)
+        self.extensions.protocol.open_baskets().any(|(_, basket)| basket.order == order)
     }
+}
 
-    pub(crate) fn basket_holds(&self) -> BTreeSet<(HoldId, PartnerId)> {
-        let pinned = self.prepared_baskets().filter(|(hold, _)| self.has_no_deadline(*hold));
+impl Commitments<'_> {
+    pub(crate) fn basket_holds(self) -> BTreeSet<(HoldId, PartnerId)> {
+        let pinned = self.protocol.prepared_baskets().filter(|(hold, _)| self.book.seats().has_no_deadline(*hold));
         pinned.map(|(hold, basket)| (hold, basket.partner)).collect()
     }
 
     /// Rejects an order ID that a basket has claimed for a pinned or waiting hold.
-    pub(crate) fn check_no_basket_into(&self, order: OrderId) -> Result<(), Rejection> {
+    pub(crate) fn check_no_basket_into(self, order: OrderId) -> Result<(), Rejection> {
         match self.basket_record(order) {
-            Some(_) if self.orders.check_new(order).is_ok() => Err(Rejection::OrderIdInUse),
+            Some(_) if self.book.orders.check_new(order).is_ok() => Err(Rejection::OrderIdInUse),
             _ => Ok(()),
         }
     }
+}
 
+impl Calendar<'_> {
     /// Returns the names of the event's destinations. An empty name stands for the organiser's default email server.
-    fn notification_routes(&self) -> Vec<String> {
-        if self.after_sale_header().uses_default_email() {
-            vec![String::new()]
-        } else {
-            self.policy().destinations.clone()
-        }
+    fn notification_routes(self) -> Vec<String> {
+        if self.header.uses_default_email() { vec![String::new()] } else { self.policy.destinations.clone() }
     }
 }
 
@@ -117,7 +118,7 @@ impl Part for BasketWork {
             Ok(())
         } else if sale.is_event_cancelled() {
             Err(Rejection::EventCancelled)
-        } else if sale.parked(self.basket.order).unwrap_or(0) != self.basket.total().amount {
+        } else if sale.extensions.purchases.parked(self.basket.order).unwrap_or(0) != self.basket.total().amount {
             Err(Rejection::OrderDisputed)
         } else {
             Ok(())
@@ -126,7 +127,7 @@ impl Part for BasketWork {
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
         // The first event's email reaches the buyer wherever this event's own would.
-        let routes = sale.notification_routes();
+        let routes = sale.calendar().notification_routes();
         let shares_email =
             !cx.is_coordinator() && !routes.is_empty() && routes.iter().all(|it| self.routes.contains(it));
         // Only a loss of data can make this fail.
@@ -142,7 +143,7 @@ impl Part for BasketWork {
 
     fn is_applied(&self, sale: &Sale, cx: &Context<'_>) -> bool {
         sale.orders.get(self.basket.order).is_some_and(|it| it.payment == self.reference())
-            && self.basket.part(cx.actor).is_ok_and(|own| sale.has_basket_order(&self.basket, own))
+            && self.basket.part(cx.actor).is_ok_and(|own| sale.order_book().has_basket_order(&self.basket, own))
     }
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -159,7 +160,7 @@ impl Part for BasketWork {
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let order = self.basket.order;
         let (own, payer) = ((cx.actor, order), (self.basket.first(), order));
-        if !self.is_applied(sale, cx) || sale.is_recalled(own, payer) {
+        if !self.is_applied(sale, cx) || sale.extensions.purchases.is_recalled(own, payer) {
             return true;
         }
         if cx.is_coordinator() {
@@ -183,7 +184,7 @@ impl BasketWork {
 
     fn pinned(&self, sale: &Sale, own: BasketPart) -> Option<CheckedHold> {
         let held = sale.seating.check_hold(own.hold, self.basket.partner).ok();
-        held.filter(|_| sale.baskets_pinning(own.hold).any(|it| *it == self.basket))
+        held.filter(|_| sale.commitments().baskets_pinning(own.hold).any(|it| *it == self.basket))
     }
 
     /// Places this event's order, whether its hold is pinned or not.
@@ -197,7 +198,7 @@ impl BasketWork {
             Some(held) => held,
             None => sale.check_basket_hold(basket, own)?,
         };
-        sale.basket_credit(basket, own)?;
+        sale.stored_value().basket_credit(basket, own)?;
         let (link, new) = ((own.event, order), sale.orders.check_unplaced(order)?);
         if cx.is_coordinator() {
             self.check_commit(sale, cx)?;
@@ -224,11 +225,11 @@ impl BasketWork {
         let (basket, order) = (&self.basket, self.basket.order);
         let Ok(own) = basket.part(cx.actor) else { return };
         // Of two transactions for one basket, the last to abort does this.
-        if self.is_applied(sale, cx) || sale.baskets_pinning(own.hold).count() > 1 {
+        if self.is_applied(sale, cx) || sale.commitments().baskets_pinning(own.hold).count() > 1 {
             return;
         }
         if let Some(held) = self.pinned(sale, own) {
-            let until_ms = sale.now_ms.saturating_add(RETRY_MS).min(sale.end_of_life_ms(held.hold()));
+            let until_ms = sale.now_ms.saturating_add(RETRY_MS).min(sale.seats().end_of_life_ms(held.hold()));
             sale.move_deadline(held, until_ms.max(sale.now_ms.saturating_add(1)), cx.changes);
         }
         if !cx.is_coordinator() || self.charge.is_none() {

@@ -18,7 +18,9 @@ use onsale_core::stored;
 use crate::command::Message;
 use crate::orders::basket_part::{Basket, BasketPart};
 use crate::orders::outbox::SlowPaymentStage;
+use crate::packages::baskets::Baskets;
 use crate::sale::Sale;
+use crate::sale::parts::Seats;
 
 /// The other holds outlast the first by this time, so that money which arrives at the last moment still finds them.
 pub(super) const MARGIN_MS: u64 = 60_000;
@@ -40,11 +42,6 @@ pub enum BasketUpdate {
 stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended, 4 Abandoned, 5 Expired);
 
 impl Sale {
-    #[inline]
-    pub(crate) fn has_awaited_baskets(&self) -> bool {
-        !self.extensions.baskets.waiting.is_empty()
-    }
-
     /// Tells the other events how long to keep their holds, if this is the unpaid payment of a basket.
     pub(crate) fn announce_basket_payment(&mut self, order: OrderId) {
         let Some((basket, payment)) = self.coordinated_basket(order).zip(self.payment(order)) else { return };
@@ -85,7 +82,10 @@ impl Sale {
 
     /// Ends the whole basket if this event's part waits for its transfer.
     pub(crate) fn withdraw_from_basket(&mut self, order: OrderId) {
-        let record = self.basket_record(order).filter(|it| self.awaited_basket(it.own.hold).is_some());
+        let record = self
+            .commitments()
+            .basket_record(order)
+            .filter(|it| self.commitments().awaited_basket(it.own.hold).is_some());
         if let Some(basket) = record.map(|it| Arc::clone(&it.basket)) {
             self.send_basket_update(basket.first(), &basket, BasketUpdate::Ended);
         }
@@ -104,13 +104,15 @@ impl Sale {
     ) {
         let Ok(own) = basket.part(actor) else { return };
         // A first event that has lost the money's arrival restates a wait that is over.
-        if self.has_basket_order(basket, own) || self.baskets_pinning(own.hold).any(|it| it == basket) {
+        if self.order_book().has_basket_order(basket, own)
+            || self.commitments().baskets_pinning(own.hold).any(|it| it == basket)
+        {
             return;
         }
         match update {
             BasketUpdate::Paying { until_ms } => {
                 if let Ok(held) = self.check_basket_part(basket, own) {
-                    let until_ms = until_ms.saturating_add(MARGIN_MS).min(self.end_of_life_ms(held.hold()));
+                    let until_ms = until_ms.saturating_add(MARGIN_MS).min(self.seats().end_of_life_ms(held.hold()));
                     self.keep_hold_until(held, until_ms, changes);
                 }
             }
@@ -129,7 +131,7 @@ impl Sale {
             }
             BasketUpdate::Abandoned => {
                 self.forget_late_part(basket.order);
-                if self.awaited_basket(own.hold) == Some(basket.order)
+                if self.commitments().awaited_basket(own.hold) == Some(basket.order)
                     && let Ok(held) = self.seating.check_hold(own.hold, basket.partner)
                 {
                     self.remove_basket(basket.order);
@@ -145,12 +147,6 @@ impl Sale {
         }
     }
 
-    /// Returns the time beyond which a buyer cannot extend a hold.
-    pub(super) fn end_of_life_ms(&self, hold: &Hold) -> u64 {
-        let lifetime_ms = self.channel_limits(hold.channel).hold_lifetime_max_ms;
-        hold.placed_at_ms.saturating_add(lifetime_ms.into())
-    }
-
     fn await_transfer(
         &mut self,
         basket: &Arc<Basket>,
@@ -159,7 +155,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<(), Rejection> {
         let held = self.check_basket_part(basket, own)?;
-        if self.awaited_basket(own.hold).is_none() {
+        if self.commitments().awaited_basket(own.hold).is_none() {
             let provider = ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default();
             self.check_slow_payment(basket.order, held.hold(), provider, None)?;
             self.put_basket(basket, own);
@@ -182,5 +178,20 @@ impl Sale {
         if is_waiting && let Ok(held) = self.seating.check_hold(own.hold, basket.partner) {
             self.release_held(held, changes);
         }
+    }
+}
+
+impl Baskets {
+    #[inline]
+    pub(crate) fn has_awaited(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+}
+
+impl Seats<'_> {
+    /// Returns the time beyond which a buyer cannot extend a hold.
+    pub(super) fn end_of_life_ms(self, hold: &Hold) -> u64 {
+        let lifetime_ms = self.seating.channel_limits(hold.channel).hold_lifetime_max_ms;
+        hold.placed_at_ms.saturating_add(lifetime_ms.into())
     }
 }

@@ -21,7 +21,7 @@ impl Sale {
             SeasonStatus::Sold => {}
         }
         let round = season.round.checked_add(1).ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         if by_tiers {
             self.pin_return(order, season.clone(), round)?;
         } else {

@@ -21,6 +21,7 @@ use crate::orders::TicketIndexKey;
 use crate::orders::outbox::{CodeChange, OutboxTopic};
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
+use crate::sale::parts::Commitments;
 
 const CARDS_PER_MESSAGE_MAX: usize = 256;
 /// `S`, and then in hexadecimal the order's ID, the ticket's place and an 80-bit authenticator.
@@ -84,7 +85,7 @@ impl Card {
 impl Sale {
     /// Returns the code that admits to all events of a season ticket. A ticket that was given away has none.
     pub fn season_code(&self, ticket: &Ticket) -> Option<String> {
-        let first = self.card_issuer(ticket).filter(|_| !self.is_rotating_only(ticket.order))?;
+        let first = self.commitments().card_issuer(ticket).filter(|_| !self.is_rotating_only(ticket.order))?;
         let issuer = self.card_issuers().get(&first)?;
         let (order, place) = (ticket.order, ticket.number.place);
         let version = issuer.cards.get(&(order, place)).map_or((0, 0), |it| (it.reissued_ms, it.email_change));
@@ -125,13 +126,6 @@ impl Sale {
         peers.chain(&season.others).chain([&season.terms.first]).copied().collect()
     }
 
-    /// Returns the first event of the season ticket whose card covers this ticket.
-    fn card_issuer(&self, ticket: &Ticket) -> Option<SaleId> {
-        let season = self.season(ticket.order)?;
-        (self.has(Feature::SeasonCards) && season.standing == SeasonStatus::Sold && !self.is_given_away(ticket.number))
-            .then_some(season.terms.first)
-    }
-
     fn card_issuers(&self) -> &BTreeMap<SaleId, Issuer> {
         &self.extensions.season_cards.issuers
     }
@@ -139,10 +133,6 @@ impl Sale {
     fn issuer_mut(&mut self, first: SaleId) -> &mut Issuer {
         self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.season_cards).issuers.entry(first).or_default()
-    }
-
-    fn season_card(&self, first: SaleId, id: CardId) -> Card {
-        self.card_issuers().get(&first).and_then(|it| it.cards.get(&id)).cloned().unwrap_or_default()
     }
 
     /// In a season ticket's first event, makes sure that the others get the key.
@@ -209,10 +199,10 @@ impl Sale {
     }
 
     fn change_season_card(&mut self, ticket: &Ticket, change: impl FnOnce(&mut Card, &Sale)) {
-        let Some(first) = self.card_issuer(ticket) else { return };
+        let Some(first) = self.commitments().card_issuer(ticket) else { return };
         self.share_season_key(ticket.order);
         let id = (ticket.order, ticket.number.place);
-        let mut card = self.season_card(first, id);
+        let mut card = self.extensions.season_cards.card(first, id);
         change(&mut card, self);
         self.issuer_mut(first).cards.insert(id, card.clone());
         self.send_cards(first, &[(id, card)]);
@@ -234,7 +224,7 @@ impl Sale {
     pub(crate) fn receive_season_cards(&mut self, first: SaleId, own: SaleId, cards: Vec<(CardId, Card)>) {
         let mut changed = Vec::new();
         for (id, card) in cards {
-            let old = self.season_card(first, id);
+            let old = self.extensions.season_cards.card(first, id);
             let new = old.merged(&card);
             if new != old {
                 self.share_season_key(id.0);
@@ -260,9 +250,9 @@ impl Sale {
 
     fn apply_card(&mut self, first: SaleId, id: CardId, is_reissued: bool) {
         let (order, place) = id;
-        let ticket = self.ticket_of(order, place).ok();
-        let Some(ticket) = ticket.filter(|it| self.card_issuer(it) == Some(first)) else { return };
-        let (card, number) = (self.season_card(first, id), ticket.number);
+        let ticket = self.ticket_book().ticket_of(order, place).ok();
+        let Some(ticket) = ticket.filter(|it| self.commitments().card_issuer(it) == Some(first)) else { return };
+        let (card, number) = (self.extensions.season_cards.card(first, id), ticket.number);
         // A ticket that still has its first code has missed an earlier reissue.
         if is_reissued || (card.reissued_ms > 0 && ticket.generation == 0) {
             self.replace_code(&ticket);
@@ -337,11 +327,26 @@ impl Sale {
     }
 }
 
+impl Commitments<'_> {
+    /// Returns the first event of the season ticket whose card covers this ticket.
+    fn card_issuer(self, ticket: &Ticket) -> Option<SaleId> {
+        let season = self.season(ticket.order)?;
+        (Feature::SeasonCards.is_active_at(self.book.level)
+            && season.standing == SeasonStatus::Sold
+            && !self.book.ticket_records.is_given_away(ticket.number))
+        .then_some(season.terms.first)
+    }
+}
+
 impl SeasonCards {
     /// Returns a copy from which no code can be derived.
     pub fn without_keys(&self) -> SeasonCards {
         let mut cards = self.clone();
         cards.issuers.values_mut().for_each(|it| it.key = None);
         cards
+    }
+
+    fn card(&self, first: SaleId, id: CardId) -> Card {
+        self.issuers.get(&first).and_then(|it| it.cards.get(&id)).cloned().unwrap_or_default()
     }
 }

@@ -14,6 +14,7 @@ use onsale_core::price::sum;
 use crate::command::service::CommandResult;
 use crate::orders::season_part::{DisputeStatus, Season, SeasonStatus};
 use crate::sale::Sale;
+use crate::sale::parts::OrderEditor;
 
 impl Sale {
     /// Records a dispute's status in the first event, to be sent to the others.
@@ -53,16 +54,6 @@ impl Sale {
         }
     }
 
-    /// Removes the refunds that were on hold during a lost dispute from the order's refunded total, unless the first
-    /// event has said which ones stand. In the first event, `RecordDispute` does this instead.
-    pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
-        if season.is_disputed() && !season.is_coordinator() && season.final_refunds.is_empty() {
-            let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
-            self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_sub(amount));
-            self.mark_order_changed(order);
-        }
-    }
-
     pub(crate) fn end_refunded_season(
         &mut self,
         order: OrderId,
@@ -73,5 +64,17 @@ impl Sale {
         season.dispute.status = DisputeStatus::Refunded;
         self.put_season(order, season);
         self.revoke_if_charged_back(order, changes)
+    }
+}
+
+impl OrderEditor<'_> {
+    /// Removes the refunds that were on hold during a lost dispute from the order's refunded total, unless the first
+    /// event has said which ones stand. In the first event, `RecordDispute` does this instead.
+    pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
+        if season.is_disputed() && !season.is_coordinator() && season.final_refunds.is_empty() {
+            let amount = sum(self.order_book().reversals(order).iter().map(|it| it.on_hold));
+            self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_sub(amount));
+            self.mark_order_changed(order);
+        }
     }
 }

@@ -14,6 +14,7 @@ use crate::command::service::CommandResult;
 use crate::event::on_sale::SaleAction;
 use crate::holds::cart::CounterCart;
 use crate::sale::Sale;
+use crate::sale::parts::Seats;
 
 impl Sale {
     /// Only the lines, seats and options of `cart` count.
@@ -45,7 +46,7 @@ impl Sale {
             return self.hold_kept_seats(request, &cmd, code, changes);
         };
         let (id, partner) = (old.id, old.partner);
-        self.check_unpinned_hold(id, partner)?;
+        self.commitments().check_unpinned_hold(id, partner)?;
         self.orders.check_no_open_payment(id)?;
         let held = self.seating.check_hold(id, partner)?;
 
@@ -61,7 +62,7 @@ impl Sale {
         code: u128,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        let kept = cmd.seats.iter().filter(|seat| self.is_kept_for_renewal(**seat));
+        let kept = cmd.seats.iter().filter(|seat| self.seats().is_kept_for_renewal(**seat));
         let mut kept = Vec::from_iter(kept.map(|seat| SeatRun { section: seat.section, count: 1, first: seat.seat }));
         kept.sort_unstable_by_key(|run| (run.section, run.first));
         let done = self.with_house_seats(&SeatRuns::from_slice(&kept), changes, |sale, changes| {
@@ -78,9 +79,11 @@ impl Sale {
         offers.orders.insert(cmd.hold, None);
         Ok(done.seats)
     }
+}
 
-    pub(crate) fn is_kept_for_renewal(&self, seat: SeatRef) -> bool {
-        self.purposes().iter().any(|it| it.name == PURPOSE && it.contains(seat))
+impl Seats<'_> {
+    pub(crate) fn is_kept_for_renewal(self, seat: SeatRef) -> bool {
+        self.seating.purposes().iter().any(|it| it.name == PURPOSE && it.contains(seat))
     }
 }
 

@@ -12,6 +12,7 @@ use onsale_core::violation::InvariantReporter;
 
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage};
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     pub(crate) fn check_seasons(&self, report: &mut InvariantReporter<'_>) {
@@ -19,7 +20,7 @@ impl Sale {
             (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for (order, season) in self.seasons.iter().flat_map(|it| it.all()) {
             let detail = || format!("{order:?} {season:?}");
-            if !self.status_matches_order(order, season) {
+            if !self.order_book().status_matches_order(order, season) {
                 report("a season ticket's status matches its order", false, detail());
             }
             if season.is_pinned() && season.round == PURCHASE_ROUND {
@@ -31,7 +32,7 @@ impl Sale {
             with_step.extend(season.has_step().then_some(order));
             awaiting_coordinator.extend(season.awaits_coordinator().then_some(order));
         }
-        for payment in self.all_payments().filter(|it| it.spans_events()) {
+        for payment in self.order_book().all_payments().filter(|it| it.spans_events()) {
             // `kept` lists each event's unrefunded share of the payment, and is set only in the first event.
             let has_shares = self.season(payment.order).is_some_and(|it| !it.kept.is_empty())
                 || self.purchase(payment.order).is_some();
@@ -41,7 +42,7 @@ impl Sale {
         }
         // Imports and exchanges pin holds too. A pinned hold's deadline is `PINNED_MS`, which never arrives.
         pinned_holds.extend(self.holds_of_imports_and_exchanges());
-        pinned_holds.extend(self.basket_holds());
+        pinned_holds.extend(self.commitments().basket_holds());
         pinned_holds.sort_unstable();
         let without_deadline = self.holds().filter(|hold| hold.deadline_ms == PINNED_MS);
         let without_deadline: Vec<_> = without_deadline.map(|hold| (hold.id, hold.partner)).collect();
@@ -76,7 +77,23 @@ impl Sale {
             && (!season.is_coordinator() || self.payment(order).map(Payment::refundable) == Some(unrefunded))
     }
 
-    fn status_matches_order(&self, order: OrderId, season: &Season) -> bool {
+    /// Loads the records from a snapshot. Returns whether they are consistent with the sale's holds and orders.
+    pub(crate) fn restore_seasons(&mut self, rows: Vec<(OrderId, Season)>) -> bool {
+        for (order, season) in rows {
+            if self.season(order).is_some() {
+                return false;
+            }
+            self.seasons_or_new().put(order, season);
+        }
+        self.guard_import();
+        let mut is_valid = true;
+        self.check_seasons(&mut |_, is_satisfied, _| is_valid &= is_satisfied);
+        is_valid
+    }
+}
+
+impl OrderBook<'_> {
+    fn status_matches_order(self, order: OrderId, season: &Season) -> bool {
         let record = self.orders.get(order);
         let is_same_order =
             record.is_some_and(|record| (record.hold, record.partner) == (season.terms.hold, season.terms.partner));
@@ -94,19 +111,5 @@ impl Sale {
         };
         // Only the coordinator has the stage `Decided`, in which it waits for acknowledgements.
         is_consistent && (season.is_coordinator() || season.stage != Stage::Decided)
-    }
-
-    /// Loads the records from a snapshot. Returns whether they are consistent with the sale's holds and orders.
-    pub(crate) fn restore_seasons(&mut self, rows: Vec<(OrderId, Season)>) -> bool {
-        for (order, season) in rows {
-            if self.season(order).is_some() {
-                return false;
-            }
-            self.seasons_or_new().put(order, season);
-        }
-        self.guard_import();
-        let mut is_valid = true;
-        self.check_seasons(&mut |_, is_satisfied, _| is_valid &= is_satisfied);
-        is_valid
     }
 }

@@ -55,7 +55,7 @@ impl Sale {
         money.unpaid = money.unpaid.saturating_add(due);
         let number = money.reversals.len().saturating_sub(1) as u32;
         self.put_season(order, season);
-        self.put_money(order, money);
+        self.edit_orders().put_money(order, money);
         // The record that the clerk took this money was lost with the parts.
         let flows = [due, due.saturating_neg()].map(|amount| (self.now_ms, amount));
         self.change_after_sale_record(order, |record| {
@@ -64,7 +64,7 @@ impl Sale {
         });
         self.add_till_entry(tender, Purpose::Sale, order, due);
         self.mark_order_changed(order);
-        self.feed_refund(order, number);
+        self.edit_orders().feed_refund(order, number);
         self.notify(order, OutboxTopic::PaymentChanged);
     }
 }

@@ -39,7 +39,7 @@ impl Sale {
             // A share that has risen means that its event has lost a return which was refunded here. Only staff know
             // the tickets. Returning them again refunds nothing more.
             let has_risen = season.standing == SeasonStatus::Sold
-                && !self.is_charged_back(order, season)
+                && !self.order_book().is_charged_back(order, season)
                 && season.kept.iter().any(|(event, kept)| *event == peer && *kept < left);
             if has_risen {
                 let orders = vec![(season.terms.first, order), (peer, order)];

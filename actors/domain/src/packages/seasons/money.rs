@@ -18,6 +18,7 @@ use crate::money::ledger::{Account, Cause};
 use crate::orders::season_part::{Season, SeasonStatus, Share, Stage, Terms};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     /// Rechecks the first event's hold once the payment has arrived. Returns the hold and the new season record.
@@ -99,16 +100,12 @@ impl Sale {
         amount
     }
 
-    /// Returns whether a season ticket that this sale coordinates lost its payment to a dispute or an external refund.
-    pub(crate) fn is_charged_back(&self, order: OrderId, season: &Season) -> bool {
-        let paying = self.payment(order).and_then(Payment::paying_charge);
-        !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
-    }
-
     /// Cancels a charged-back season ticket, unless a round is in progress. Returns the seats released in this event.
     pub(crate) fn revoke_if_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) -> CommandResult {
         let is_due = |season: &&Season| {
-            season.standing == SeasonStatus::Sold && season.is_revocable() && self.is_charged_back(order, season)
+            season.standing == SeasonStatus::Sold
+                && season.is_revocable()
+                && self.order_book().is_charged_back(order, season)
         };
         let Some(season) = self.season(order).filter(is_due).cloned() else {
             return success();
@@ -120,5 +117,13 @@ impl Sale {
         season.stage = Stage::Decided;
         self.put_season(order, season);
         Ok(seats)
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns whether a season ticket that this sale coordinates lost its payment to a dispute or an external refund.
+    pub(crate) fn is_charged_back(self, order: OrderId, season: &Season) -> bool {
+        let paying = self.payment(order).and_then(Payment::paying_charge);
+        !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
     }
 }

@@ -80,7 +80,7 @@ impl Sale {
             offers.orders.remove(&hold);
         }
         for (seat, _) in offers.all.remove(&code).map(|it| it.places).unwrap_or_default() {
-            if self.is_kept_for_renewal(seat) {
+            if self.seats().is_kept_for_renewal(seat) {
                 // This is refused if staff have sold the seat.
                 let _sold = self.unblock_seats(&[seat], changes);
             }

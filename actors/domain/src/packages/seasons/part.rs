@@ -18,6 +18,7 @@ use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Share, St
 use crate::protocol::Refusal;
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
+use crate::sale::parts::{OrderBook, Pricing};
 
 impl Sale {
     /// Checks that a hold can become this event's part of a new season ticket.
@@ -30,7 +31,7 @@ impl Sale {
         let held = self.check_pinnable(order, hold, partner)?;
         self.orders.check_no_open_payment(hold)?;
         let _free = self.orders.check_new(order)?;
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         Ok(held)
     }
 
@@ -45,32 +46,15 @@ impl Sale {
             return Err(Rejection::OrderIdInUse);
         }
         let held = self.seating.check_hold(hold, partner)?;
-        self.check_unpinned_hold(hold, partner)?;
+        self.commitments().check_unpinned_hold(hold, partner)?;
         self.check_no_exchange_into(order)?;
-        self.check_no_basket_into(order)?;
-        self.check_not_cancelled()?;
+        self.commitments().check_no_basket_into(order)?;
+        self.after_sale.header.check_not_cancelled()?;
         self.check_checkout(held.hold())?;
         // A failed group purchase would cancel only this event's part.
-        self.check_needs_no_group(hold)?;
-        self.check_season_capacity()?;
+        self.order_terms().check_needs_no_group(hold)?;
+        self.commitments().check_season_capacity()?;
         Ok(held)
-    }
-
-    /// Checks that a hold has the first event's seats, and costs what a provider has collected for it.
-    pub(crate) fn check_same_hold(
-        &self,
-        held: &CheckedHold,
-        seats: &[SeatRun],
-        paid: Option<Money>,
-    ) -> Result<(), Rejection> {
-        if held.hold().seats.as_slice() != seats {
-            return Err(Rejection::SeasonSeatsDiffer);
-        }
-        let price = self.orders.owed_for(held.hold().id);
-        if paid.is_some_and(|paid| paid != price.unwrap_or(Money { amount: 0, ..paid })) {
-            return Err(Rejection::SeasonPriceDiffers);
-        }
-        Ok(())
     }
 
     /// Removes the hold's deadline and begins the purchase. Returns the hold's seats.
@@ -135,7 +119,7 @@ impl Sale {
             let was_pinned = self.season(order).is_some_and(Season::is_pinned);
             let reason = if season.is_refunded() {
                 ReversalReason::Imposed
-            } else if was_pinned && !self.is_charged_back(order, season) {
+            } else if was_pinned && !self.order_book().is_charged_back(order, season) {
                 ReversalReason::Requested
             } else {
                 ReversalReason::Dispute
@@ -177,7 +161,7 @@ impl Sale {
         season.standing = SeasonStatus::Cancelled;
         let removal = self.check_full_removal(order).ok();
         if reason == ReversalReason::Dispute {
-            self.drop_refunds_on_hold(order, season);
+            self.edit_orders().drop_refunds_on_hold(order, season);
         }
         let freed = removal.map(|removal| self.refund(removal.with_reason(reason), changes));
         if self.has(Feature::Reversals) && season.share.is_some() {
@@ -202,7 +186,7 @@ impl Sale {
             return success();
         };
         // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
-        let (event, unpaid) = (season.terms.first, self.check_round_paid(order, &season).err());
+        let (event, unpaid) = (season.terms.first, self.order_book().check_round_paid(order, &season).err());
         let refusal = unpaid.map(|why| Refusal { event, why }).or(refusal);
         let seats = self.settle_part(order, &mut season, refusal.is_none(), changes)?;
 
@@ -214,14 +198,6 @@ impl Sale {
         Ok(seats)
     }
 
-    /// Refuses a purchase that has lost its payment since it began.
-    pub(super) fn check_round_paid(&self, order: OrderId, season: &Season) -> Result<(), Rejection> {
-        if season.round == PURCHASE_ROUND && self.is_charged_back(order, season) {
-            return Err(Rejection::OrderDisputed);
-        }
-        Ok(())
-    }
-
     /// Ends a round in the first event, once all events have settled.
     pub(crate) fn finish_round(&mut self, order: OrderId, round: u32, changes: &mut Vec<Change>) -> CommandResult {
         let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
@@ -231,5 +207,34 @@ impl Sale {
         }
         // A chargeback that arrived during the round can only be acted on now.
         self.revoke_if_charged_back(order, changes)
+    }
+}
+
+impl Pricing<'_> {
+    /// Checks that a hold has the first event's seats, and costs what a provider has collected for it.
+    pub(crate) fn check_same_hold(
+        self,
+        held: &CheckedHold,
+        seats: &[SeatRun],
+        paid: Option<Money>,
+    ) -> Result<(), Rejection> {
+        if held.hold().seats.as_slice() != seats {
+            return Err(Rejection::SeasonSeatsDiffer);
+        }
+        let price = self.orders.owed_for(held.hold().id);
+        if paid.is_some_and(|paid| paid != price.unwrap_or(Money { amount: 0, ..paid })) {
+            return Err(Rejection::SeasonPriceDiffers);
+        }
+        Ok(())
+    }
+}
+
+impl OrderBook<'_> {
+    /// Refuses a purchase that has lost its payment since it began.
+    pub(super) fn check_round_paid(self, order: OrderId, season: &Season) -> Result<(), Rejection> {
+        if season.round == PURCHASE_ROUND && self.is_charged_back(order, season) {
+            return Err(Rejection::OrderDisputed);
+        }
+        Ok(())
     }
 }

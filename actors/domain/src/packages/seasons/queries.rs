@@ -124,7 +124,9 @@ impl EventQuery for FindUnavailable {
         let period = &sale.extensions.renewals.offers.period;
         let open = self.offers.iter().filter(|it| !sale.is_renewed(period.code(it.order)));
         Ok(Vec::from_iter(open.flat_map(|it| &it.places).map(|(seat, _)| *seat).filter(|seat| {
-            sale.seating.is_seated(seat.section) && !sale.is_seat_available(*seat) && !sale.is_kept_for_renewal(*seat)
+            sale.seating.is_seated(seat.section)
+                && !sale.is_seat_available(*seat)
+                && !sale.seats().is_kept_for_renewal(*seat)
         })))
     }
 }

@@ -17,9 +17,10 @@ use crate::command::Work;
 use crate::command::work::{Context, Part};
 use crate::orders::season_part::{DisputeStatus, PURCHASE_ROUND, Season, SeasonStatus, Share, Stage, Terms};
 use crate::orders::till::{Purpose, Tender};
-use crate::protocol::{Finding, Plan, Refusal, Status, Transaction};
+use crate::protocol::{Finding, Plan, Protocol, Refusal, Status, Transaction};
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
+use crate::sale::parts::OrderBook;
 
 pub(super) const SUBJECT: &str = "season ticket";
 
@@ -77,7 +78,7 @@ impl Sale {
             order,
             number: season.round,
             terms: season.terms.clone(),
-            goal: self.round_goal(order, &season, counter),
+            goal: self.order_book().round_goal(order, &season, counter),
         };
         let plan =
             Plan { coordinator: season.terms.first, participants: season.others, work: Work::Season(Box::new(round)) };
@@ -89,8 +90,10 @@ impl Sale {
             self.raise_status(id, record, aborted.unwrap_or(Status::Committed), changes);
         }
     }
+}
 
-    fn round_goal(&self, order: OrderId, season: &Season, counter: Option<CounterShares<'_>>) -> Goal {
+impl OrderBook<'_> {
+    fn round_goal(self, order: OrderId, season: &Season, counter: Option<CounterShares<'_>>) -> Goal {
         let placed = self.order(order);
         if season.round != PURCHASE_ROUND {
             // A test-mode reset refunds the payment and deletes the order.
@@ -105,7 +108,7 @@ impl Sale {
             };
         }
         let sold = placed.map(|it| it.seats.as_slice().to_vec());
-        let held = self.hold(season.terms.hold).map(|it| it.seats.as_slice().to_vec());
+        let held = self.seating.hold(season.terms.hold).map(|it| it.seats.as_slice().to_vec());
         let charge = self.payment(order).and_then(|payment| {
             let charge = payment.paying_charge()?;
             let (provider, reference) = (payment.provider_of(charge), charge.reference.clone());
@@ -119,10 +122,12 @@ impl Sale {
         });
         Goal::Buy { purchase }
     }
+}
 
+impl Protocol {
     /// Returns the order and the number of each round that has an open transaction here.
     pub(crate) fn open_rounds(&self) -> impl Iterator<Item = (OrderId, u32)> {
-        self.protocol().open.values().filter_map(Round::of).map(|round| (round.order, round.number))
+        self.open.values().filter_map(Round::of).map(|round| (round.order, round.number))
     }
 }
 
@@ -141,7 +146,7 @@ impl Part for Round {
 
     fn check_commit(&self, sale: &Sale, cx: &Context<'_>) -> Result<(), Rejection> {
         match self.pinned(sale) {
-            Some(season) => sale.check_round_paid(self.order, season),
+            Some(season) => sale.order_book().check_round_paid(self.order, season),
             None if self.is_applied(sale, cx) => Ok(()),
             None => Err(Rejection::SeasonTimedOut),
         }
@@ -163,7 +168,7 @@ impl Part for Round {
     fn abort(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) {
         // A first event that has lost its transaction begins another for the same round. The last to abort unpins.
         let round = (self.order, self.number);
-        if !cx.is_coordinator() && sale.open_rounds().filter(|it| *it == round).count() > 1 {
+        if !cx.is_coordinator() && sale.extensions.protocol.open_rounds().filter(|it| *it == round).count() > 1 {
             return;
         }
         // If the hold is missing, there is nothing to release.
@@ -287,7 +292,7 @@ impl Round {
     ) -> Result<(), Rejection> {
         let share = purchase.shares.iter().find(|(event, _)| *event == cx.actor);
         let paid = share.zip(purchase.charge.as_ref()).map(|(&(_, amount), &(_, money))| Money { amount, ..money });
-        sale.check_same_hold(&held, &purchase.seats, paid)?;
+        sale.pricing().check_same_hold(&held, &purchase.seats, paid)?;
 
         let mut season = Season::unsold(self.terms.clone());
         season.share = paid.map(|paid| Share::new(cx.actor, paid.amount));
@@ -304,7 +309,7 @@ impl Round {
         if let Some(mut season) = self.record(sale).filter(is_idle).cloned() {
             season.round = season.round.max(self.number);
             sale.put_season(self.order, season);
-        } else if sale.season(self.order).is_none() && sale.check_season_capacity().is_ok() {
+        } else if sale.season(self.order).is_none() && sale.commitments().check_season_capacity().is_ok() {
             sale.put_season(self.order, Season::unsold(self.terms.clone()));
         }
     }
@@ -325,7 +330,7 @@ impl Round {
         let Some(season) = self.pinned(sale) else {
             return Ok(());
         };
-        sale.check_round_paid(self.order, season)?;
+        sale.order_book().check_round_paid(self.order, season)?;
         let mut commit = |sale: &mut Sale| self.settle(sale, cx, None);
         if let Goal::Buy { purchase } = &self.goal
             && let Some(tender) = &purchase.tender
@@ -376,12 +381,12 @@ impl Round {
         if sale.season(order) != self.record(sale) {
             return Err(Rejection::OrderIdInUse);
         }
-        sale.check_not_cancelled()?;
+        sale.after_sale.header.check_not_cancelled()?;
         let held = sale.seating.check_hold(hold, partner)?;
         sale.check_unpinned_checkout(hold, order, partner)?;
         sale.orders.check_no_open_payment(hold)?;
         let _free = sale.orders.check_new(order)?;
-        sale.check_season_capacity()?;
+        sale.commitments().check_season_capacity()?;
         self.pin_hold(sale, cx, purchase, held)
     }
 

@@ -7,6 +7,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::{Payment, Payments, WaitStage};
 
 use crate::command::Message;
+use crate::event::policy::Policy;
 use crate::orders::outbox::{OutboxTopic, SlowPaymentStage};
 use crate::sale::Sale;
 use crate::sale::after_sale::EventStatus;
@@ -29,7 +30,7 @@ impl Sale {
         let open = self.orders.payments().into_iter().flat_map(Payments::open);
         let waits = open.filter(|it| it.allows_slow()).filter_map(|payment| {
             let latest_ms = self.pay_by_ms(self.seating.hold(payment.hold)?);
-            let wanted_ms = if has_moved { self.full_wait_ms(payment) } else { payment.keep_until_ms() };
+            let wanted_ms = if has_moved { self.policy().full_wait_ms(payment) } else { payment.keep_until_ms() };
             Some((payment.order, wanted_ms.min(latest_ms)))
         });
         for (order, until_ms) in Vec::from_iter(waits) {
@@ -63,19 +64,8 @@ impl Sale {
     pub(crate) fn pay_by_ms(&self, hold: &Hold) -> u64 {
         let runs = hold.seats.as_slice().iter();
         // A hold's lifetime must fit in 32 bits.
-        runs.map(|run| self.latest_wait_ms(self.section_starts_ms(run.section), self.now_ms))
+        runs.map(|run| self.calendar().latest_wait_ms(self.section_starts_ms(run.section), self.now_ms))
             .fold(hold.placed_at_ms.saturating_add(u32::MAX.into()), u64::min)
-    }
-
-    /// Returns the end of the wait regardless of the event's date, so that correcting a mistyped date restores it.
-    fn full_wait_ms(&self, payment: &Payment) -> u64 {
-        let wait_ms = match (payment.transfer(), &self.policy().bank_transfer) {
-            // Another event of the basket may have shortened it.
-            _ if payment.spans_events() => 0,
-            (Some(_), terms) => terms.as_ref().map_or(0, |it| it.keep_ms()),
-            (None, _) => self.policy().slow_payment_ms,
-        };
-        payment.asked_at_ms.saturating_add(wait_ms).max(payment.keep_until_ms())
     }
 
     fn move_wait(&mut self, order: OrderId, until_ms: u64, has_moved: bool, changes: &mut Vec<Change>) {
@@ -92,7 +82,7 @@ impl Sale {
             let due_ms = until_ms.saturating_sub(terms.grace_ms.min(until_ms.saturating_sub(now_ms).div_ceil(2)));
             let remind_at_ms =
                 Some(due_ms.saturating_sub(terms.remind_before_ms)).filter(|it| now_ms < *it && *it < due_ms);
-            self.change_payment(order, |payment| {
+            self.edit_orders().change_payment(order, |payment| {
                 let details = payment.details.get_or_insert_default();
                 details.keep_until_ms = until_ms;
                 if let Some(transfer) = &mut details.transfer {
@@ -114,5 +104,18 @@ impl Sale {
         {
             self.notify(order, OutboxTopic::EventMoved);
         }
+    }
+}
+
+impl Policy {
+    /// Returns the end of the wait regardless of the event's date, so that correcting a mistyped date restores it.
+    fn full_wait_ms(&self, payment: &Payment) -> u64 {
+        let wait_ms = match (payment.transfer(), &self.bank_transfer) {
+            // Another event of the basket may have shortened it.
+            _ if payment.spans_events() => 0,
+            (Some(_), terms) => terms.as_ref().map_or(0, |it| it.keep_ms()),
+            (None, _) => self.slow_payment_ms,
+        };
+        payment.asked_at_ms.saturating_add(wait_ms).max(payment.keep_until_ms())
     }
 }

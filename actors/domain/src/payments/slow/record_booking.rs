@@ -88,7 +88,7 @@ impl Sale {
                 self.store_unused_charge(order, &excess_name, money_of(excess), ChargeDisposition::Owed);
             }
         }
-        self.change_payment(order, |payment| {
+        self.edit_orders().change_payment(order, |payment| {
             if let Some(transfer) = payment.details.as_mut().and_then(|it| it.transfer.as_mut()) {
                 transfer.bookings.push((name.reference.clone(), money.amount));
             }
@@ -99,7 +99,7 @@ impl Sale {
     /// Owes back the instalments of a transfer that is no longer awaited.
     pub(crate) fn owe_instalments(&mut self, order: OrderId, name: &ChargeName, money: Money) {
         self.store_unused_charge(order, name, money, ChargeDisposition::Owed);
-        self.change_payment(order, |payment| {
+        self.edit_orders().change_payment(order, |payment| {
             if let Some(details) = payment.details.as_mut().filter(|it| it.counts_booking_day) {
                 details.owed_instalments = Some(name.reference.clone());
             }

@@ -83,7 +83,7 @@ impl Sale {
         let is_off_step = self.has(Feature::ChargeableAmounts)
             && matches!(transfer, Transfer::VoucherSold { .. })
             && amount != max.saturating_neg()
-            && !self.is_multiple_of_step(None, amount);
+            && !self.pricing().is_multiple_of_step(None, amount);
         if amount.saturating_abs() > max || is_off_step {
             return Err(Rejection::AmountNotAllowed { most: max.unsigned_abs() });
         }

@@ -16,8 +16,9 @@ use onsale_core::seating::CheckedHold;
 
 use crate::command::service::{CommandResult, check_len};
 use crate::event::schedule::DAY_MS;
-use crate::orders::vault::{Envelope, Origin};
+use crate::orders::vault::{Envelope, Origin, Vault};
 use crate::sale::Sale;
+use crate::sale::parts::{Contacts, OrderBook};
 
 const RESERVATIONS_MAX: usize = 2_000;
 /// Rescheduling leaves at least this long to collect, so that a mistyped date ends no reservation.
@@ -32,7 +33,7 @@ impl Sale {
         contact: &Arc<Envelope>,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        let held = self.check_cart(id, partner)?;
+        let held = self.contacts().check_cart(id, partner)?;
         self.check_checkout(held.hold())?;
         self.vault.check_new(contact)?;
         if until_ms <= self.now_ms {
@@ -41,7 +42,7 @@ impl Sale {
         if until_ms > TIME_MAX_MS {
             return Err(Rejection::ExtensionTooLong { latest_deadline_ms: TIME_MAX_MS });
         }
-        if !self.is_reservation(held.hold()) {
+        if !self.contacts().is_reservation(held.hold()) {
             let count = self.reservations().len().saturating_add(1);
             check_len(count, RESERVATIONS_MAX)?;
         }
@@ -80,40 +81,51 @@ impl Sale {
 
     /// Returns the reservations, sorted by hold ID.
     pub fn reservations(&self) -> Vec<&Hold> {
-        self.seating.holds_where(|hold| self.is_reservation(hold))
+        self.seating.holds_where(|hold| self.contacts().is_reservation(hold))
     }
 
     pub fn reservation_contact(&self, hold: HoldId) -> Option<&Arc<Envelope>> {
-        let mut entries = self.vault.checkouts(OrderId(hold.0)..=OrderId(hold.0));
-        entries.find_map(|(_, _, entry)| entry.by_staff.then_some(&entry.envelope))
+        self.vault.reservation_contact(hold)
     }
 
     pub(crate) fn take_reservation_contact(&mut self, hold: HoldId) -> Option<Arc<Envelope>> {
         let mut taken = self.take_checkout(OrderId(hold.0), |_, entry| entry.by_staff);
         taken.pop().map(|entry| entry.envelope)
     }
+}
 
-    /// After its contact is erased, only its long lifetime identifies a reservation. Staff must still find its seats.
-    pub(crate) fn is_reservation(&self, hold: &Hold) -> bool {
-        self.may_be_cart(hold) && (self.seating.is_overlong(hold) || self.reservation_contact(hold.id).is_some())
+impl Vault {
+    pub(crate) fn reservation_contact(&self, hold: HoldId) -> Option<&Arc<Envelope>> {
+        let mut entries = self.checkouts(OrderId(hold.0)..=OrderId(hold.0));
+        entries.find_map(|(_, _, entry)| entry.by_staff.then_some(&entry.envelope))
     }
+}
 
-    /// Returns whether a hold could come from a counter: it is anonymous, is not locked by an import or a season
-    /// ticket, and has no open payment.
-    fn may_be_cart(&self, hold: &Hold) -> bool {
-        hold.buyer == BuyerId(0) && hold.deadline_ms != PINNED_MS && self.orders.check_no_open_payment(hold.id).is_ok()
+impl Contacts<'_> {
+    /// After its contact is erased, only its long lifetime identifies a reservation. Staff must still find its seats.
+    pub(crate) fn is_reservation(self, hold: &Hold) -> bool {
+        self.book.may_be_cart(hold)
+            && (self.book.seating.is_overlong(hold) || self.vault.reservation_contact(hold.id).is_some())
     }
 
     /// Finds the partner's own hold, or any partner's reservation.
-    pub(crate) fn check_counter_hold(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
-        let reservation = self.seating.hold(id).filter(|it| self.is_reservation(it));
+    pub(crate) fn check_counter_hold(self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
+        let reservation = self.book.seating.hold(id).filter(|it| self.is_reservation(it));
         let partner = reservation.map_or(partner, |hold| hold.partner);
-        self.seating.check_hold(id, partner)
+        self.book.seating.check_hold(id, partner)
     }
 
     /// Works like `check_counter_hold`, but refuses the holds of shops' buyers, imports and season tickets.
-    pub(crate) fn check_cart(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
+    pub(crate) fn check_cart(self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
         let held = self.check_counter_hold(id, partner)?;
-        if self.may_be_cart(held.hold()) { Ok(held) } else { Err(Rejection::UnknownHold) }
+        if self.book.may_be_cart(held.hold()) { Ok(held) } else { Err(Rejection::UnknownHold) }
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns whether a hold could come from a counter: it is anonymous, is not locked by an import or a season
+    /// ticket, and has no open payment.
+    fn may_be_cart(self, hold: &Hold) -> bool {
+        hold.buyer == BuyerId(0) && hold.deadline_ms != PINNED_MS && self.orders.check_no_open_payment(hold.id).is_ok()
     }
 }

@@ -16,6 +16,7 @@ use super::{CardKey, Day, Memberships, Period, Plan, Term};
 use crate::orders::ticket_numbers::NumberEnding;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
+use crate::sale::parts::{Contacts, MemberCards};
 
 /// The place under which an order's period is stored. It applies to the cards without a record of their own.
 const WHOLE_ORDER: u16 = u16::MAX;
@@ -145,15 +146,8 @@ impl Memberships {
 }
 
 impl Sale {
-    /// An exchange or a resale does not start a new period.
-    fn card_record(&self, order: OrderId, place: u16) -> Option<Record> {
-        let (all, first) = (self.memberships()?, self.first_order(order));
-        let keys = [(order, place), (first, place), (first, WHOLE_ORDER), (order, WHOLE_ORDER)];
-        keys.into_iter().find_map(|key| all.cards.get(key))
-    }
-
     pub fn card_period(&self, ticket: &Ticket) -> Option<Period> {
-        Some(self.card_record(ticket.order, ticket.number.place)?.period)
+        Some(self.member_cards().card_record(ticket.order, ticket.number.place)?.period)
     }
 
     pub fn product_of_ticket(&self, ticket: &Ticket) -> Product<'_> {
@@ -167,24 +161,17 @@ impl Sale {
         product
     }
 
-    /// Returns when the last card of a plan ends, or 0 if there is none.
     pub(crate) fn cards_end_ms(&self) -> u64 {
-        self.memberships().map_or(0, |it| self.day_ends_ms(it.last_day))
+        self.member_cards().cards_end_ms()
     }
 
-    /// Returns when a card expires, or the end of the day on which staff ended it.
     pub(crate) fn card_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
-        let record = self.card_record(ticket.order, ticket.number.place)?;
-        Some(self.day_ends_ms(record.period.last.min(record.ended_on.unwrap_or(Day::MAX))))
-    }
-
-    fn day_ends_ms(&self, last: Day) -> u64 {
-        self.membership_plan().filter(|_| last > 0).map_or(0, |it| it.bounds_ms(Period { first: last, last }).1)
+        self.member_cards().card_ends_ms(ticket)
     }
 
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {
         let (plan, Ticket { order, number, .. }) = (self.membership_plan()?, *ticket);
-        let Record { period, is_ended, renewed_by, .. } = self.card_record(order, number.place)?;
+        let Record { period, is_ended, renewed_by, .. } = self.member_cards().card_record(order, number.place)?;
         let today = plan.day(now_ms);
         let status = match self.entry_block_reason(ticket) {
             _ if is_ended => CardStatus::Ended,
@@ -202,7 +189,7 @@ impl Sale {
         };
         let renewal = renewed_by.filter(|it| self.exchange_family(*it).into_iter().any(|it| self.is_paid(it)));
         Some(Card {
-            key: hash_key((self.first_order(order), number.place).to_bytes()) as u64,
+            key: hash_key((self.order_book().first_order(order), number.place).to_bytes()) as u64,
             order,
             number,
             generation: ticket.generation,
@@ -214,19 +201,12 @@ impl Sale {
             period,
             status,
             is_superseded: renewal
-                .and_then(|it| self.card_record(it, WHOLE_ORDER))
+                .and_then(|it| self.member_cards().card_record(it, WHOLE_ORDER))
                 .is_some_and(|it| it.period.first <= today),
             can_renew: is_due && matches!(status, CardStatus::Active | CardStatus::Expired) && renewal.is_none(),
-            contact: self.vault.envelope(self.card_contact(ticket)).cloned(),
+            contact: self.vault.envelope(self.contacts().card_contact(ticket)).cloned(),
             holder: self.holder(number).cloned(),
         })
-    }
-
-    fn card_contact(&self, ticket: &Ticket) -> Option<u32> {
-        match self.ticket_record(ticket.number).filter(|it| it.is_given) {
-            Some(record) => record.recipient,
-            None => self.buyer_contact(ticket.order),
-        }
     }
 
     /// Returns the cards that belong to these entries of the vault.
@@ -238,7 +218,7 @@ impl Sale {
         BTreeSet::from_iter(orders.flat_map(|it| self.exchange_family(it)))
             .into_iter()
             .flat_map(|order| self.tickets(order).unwrap_or_default())
-            .filter(|ticket| self.card_contact(ticket).is_some_and(|it| contacts.contains(&it)))
+            .filter(|ticket| self.contacts().card_contact(ticket).is_some_and(|it| contacts.contains(&it)))
             .filter_map(|ticket| self.member_card(&ticket, now_ms))
             .collect()
     }
@@ -254,7 +234,7 @@ impl Sale {
     pub(crate) fn renew_cards(&mut self, order: OrderId) {
         let Some(term) = self.membership_plan().map(|it| it.term) else { return };
         let address = self.contact(order).map_or(0, |it| it.tags.mail);
-        if address == 0 || self.first_order(order) != order || self.is_imported(order) {
+        if address == 0 || self.order_book().first_order(order) != order || self.is_imported(order) {
             return;
         }
         let cards = self.cards_of(&self.vault.tagged(address, 0).collect(), self.now_ms);
@@ -269,29 +249,64 @@ impl Sale {
         }
     }
 
-    /// Returns `None` if the change keeps the card's dates.
-    pub(crate) fn redating(&self, change: &CardChange) -> Option<Redating> {
-        let CardChange { order, place, period, .. } = *change;
-        let (before, after) = (self.card_record(order, place)?.period, period?);
-        (before != after).then_some(Redating { order, place, before, after })
-    }
-
     /// Gives a card its earlier dates, unless they have been changed again.
     pub(crate) fn undo_redating(&mut self, redating: &Redating) {
         let Redating { order, place, before, after } = *redating;
-        if self.card_record(order, place).is_some_and(|it| it.period == after) {
+        if self.member_cards().card_record(order, place).is_some_and(|it| it.period == after) {
             self.change_member_card(&CardChange { order, place, period: Some(before), is_ended: None });
         }
     }
 
     pub(crate) fn change_member_card(&mut self, change: &CardChange) {
-        if let Some(mut record) = self.card_record(change.order, change.place).or(change.period.map(Record::new)) {
+        if let Some(mut record) =
+            self.member_cards().card_record(change.order, change.place).or(change.period.map(Record::new))
+        {
             record.period = change.period.unwrap_or(record.period);
             record.is_ended = change.is_ended.unwrap_or(record.is_ended);
             let today = self.membership_plan().map(|it| it.day(self.now_ms));
             record.ended_on =
                 record.ended_on.or(today).filter(|_| record.is_ended && self.has(Feature::RetentionByOrder));
             self.memberships_mut().put_card((change.order, change.place), record);
+        }
+    }
+}
+
+impl MemberCards<'_> {
+    /// An exchange or a resale does not start a new period.
+    fn card_record(self, order: OrderId, place: u16) -> Option<Record> {
+        let (all, first) = (self.memberships?, self.book.first_order(order));
+        let keys = [(order, place), (first, place), (first, WHOLE_ORDER), (order, WHOLE_ORDER)];
+        keys.into_iter().find_map(|key| all.cards.get(key))
+    }
+
+    /// Returns when the last card of a plan ends, or 0 if there is none.
+    pub(crate) fn cards_end_ms(self) -> u64 {
+        self.memberships.map_or(0, |it| self.day_ends_ms(it.last_day))
+    }
+
+    /// Returns when a card expires, or the end of the day on which staff ended it.
+    pub(crate) fn card_ends_ms(self, ticket: &Ticket) -> Option<u64> {
+        let record = self.card_record(ticket.order, ticket.number.place)?;
+        Some(self.day_ends_ms(record.period.last.min(record.ended_on.unwrap_or(Day::MAX))))
+    }
+
+    fn day_ends_ms(self, last: Day) -> u64 {
+        self.membership_plan().filter(|_| last > 0).map_or(0, |it| it.bounds_ms(Period { first: last, last }).1)
+    }
+
+    /// Returns `None` if the change keeps the card's dates.
+    pub(crate) fn redating(self, change: &CardChange) -> Option<Redating> {
+        let CardChange { order, place, period, .. } = *change;
+        let (before, after) = (self.card_record(order, place)?.period, period?);
+        (before != after).then_some(Redating { order, place, before, after })
+    }
+}
+
+impl Contacts<'_> {
+    fn card_contact(self, ticket: &Ticket) -> Option<u32> {
+        match self.book.ticket_records.get(ticket.number).filter(|it| it.is_given) {
+            Some(record) => record.recipient,
+            None => self.buyer_contact(ticket.order),
         }
     }
 }

@@ -6,16 +6,11 @@ use onsale_core::rejection::Rejection;
 
 use crate::command::{Command, Request};
 use crate::sale::Sale;
+use crate::sale::parts::Pricing;
 
 impl Sale {
-    /// Returns when the presale ends, or 0 if the event has none.
     pub fn presale_until_ms(&self) -> u64 {
-        self.orders.prices().and_then(|it| it.list(it.version())).map_or(0, |it| it.list.presale_until_ms)
-    }
-
-    #[inline]
-    pub(crate) fn is_season_with_presale(&self, options: &PurchaseOptions) -> bool {
-        options.member.is(SEASON_CLASS) && self.presale_until_ms() > 0
+        self.pricing().presale_until_ms()
     }
 
     /// Refuses a season ticket during the presale, unless the hold is a member's or its types need a code. Renewals
@@ -39,5 +34,17 @@ impl Sale {
             Some(ticket) => Err(Rejection::TicketTypeNotOnSale { ticket_type: ticket.kind }),
             None => Ok(()),
         }
+    }
+}
+
+impl Pricing<'_> {
+    /// Returns when the presale ends, or 0 if the event has none.
+    pub(crate) fn presale_until_ms(self) -> u64 {
+        self.orders.prices().and_then(|it| it.list(it.version())).map_or(0, |it| it.list.presale_until_ms)
+    }
+
+    #[inline]
+    pub(crate) fn is_season_with_presale(self, options: &PurchaseOptions) -> bool {
+        options.member.is(SEASON_CLASS) && self.presale_until_ms() > 0
     }
 }

@@ -33,7 +33,7 @@ impl Sale {
         if codes.len() > max.max(old.codes.len()) {
             return Err(Rejection::TooMuchToKeep { max: max as u32 });
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
 
         if codes != *old.codes {
             let version = self.offer_version_after(old.version);

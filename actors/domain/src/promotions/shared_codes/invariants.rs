@@ -23,7 +23,8 @@ pub fn check(actors: &BTreeMap<SaleId, &Sale>) -> Vec<String> {
                     add(&mut totals, (account.participation.is_test, counter.normalized()), *amount);
                 }
                 let Some(sale) = actors.get(event).filter(|_| !account.has_left) else { continue };
-                let Some(share) = sale.share((owner, *id)).filter(|it| it.current == offer.current) else {
+                let Some(share) = sale.extensions.shares.share((owner, *id)).filter(|it| it.current == offer.current)
+                else {
                     fail(format!("{event:?} lacks its terms"));
                     continue;
                 };

@@ -9,7 +9,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn list_offer_events(&mut self, map_version: u64, events: &Events) -> CommandResult {
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         let offers = &mut self.organiser_mut()?.offers;
         if offers.map_version <= map_version {
             let cause = if offers.events.is_some() { Cause::NewTerms } else { Cause::LostData };

@@ -98,7 +98,7 @@ impl Sale {
     #[cold]
     pub(crate) fn reserve_shared(&mut self, hold: HoldId, price: &Price) -> Result<(), Rejection> {
         let mut result = Ok(());
-        for id in self.share_ids() {
+        for id in self.extensions.shares.ids() {
             let need = self.share_with_prices(id).map(|(share, prices)| share.need(prices, price));
             if let Some(need) = need.filter(|need| !need.is_empty()) {
                 match self.reserve_from(id, hold, need) {
@@ -120,7 +120,7 @@ impl Sale {
 
     fn reserve_from(&mut self, id: ShareId, hold: HoldId, need: Amounts) -> Result<(), Rejection> {
         let now_ms = self.now_ms;
-        let existing = self.share(id).and_then(|it| it.reservations.get(&hold));
+        let existing = self.extensions.shares.share(id).and_then(|it| it.reservations.get(&hold));
         let (since_ms, heard_ms) = existing.map_or((now_ms, now_ms), |it| (it.since_ms, it.heard_ms));
         let waited_ms = now_ms.saturating_sub(since_ms);
         let wait_ms = heard_ms.saturating_add(WAIT_MS).saturating_sub(now_ms);
@@ -141,7 +141,7 @@ impl Sale {
         let (organiser, _) = id;
         let oldest = self.protocol().outgoing.get(&organiser).and_then(|queue| queue.front());
         if oldest.is_some_and(|it| now_ms.saturating_sub(it.serial.issued_at_ms()) >= WAIT_MS)
-            || self.check_protocol_capacity().is_err()
+            || self.extensions.protocol.check_capacity().is_err()
         {
             return Err(UNCONFIRMED);
         }
@@ -195,7 +195,7 @@ impl Sale {
                 Service::ReopenTransfer { order, .. } => self
                     .payment(*order)
                     .map(|it| it.hold)
-                    .or_else(|| Some(self.late_part(*order, self.now_ms)?.own.hold)),
+                    .or_else(|| Some(self.commitments().late_part(*order, self.now_ms)?.own.hold)),
                 Service::NotePayment { order, .. } => Some(self.payment(*order)?.hold),
                 _ => None,
             },

@@ -75,6 +75,14 @@ impl Shares {
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
+
+    pub(super) fn ids(&self) -> Vec<ShareId> {
+        self.all.keys().copied().collect()
+    }
+
+    pub(super) fn share(&self, id: ShareId) -> Option<&Share> {
+        self.all.get(&id).map(Arc::as_ref)
+    }
 }
 
 impl Share {
@@ -94,16 +102,8 @@ impl Share {
 }
 
 impl Sale {
-    pub(super) fn share_ids(&self) -> Vec<ShareId> {
-        self.extensions.shares.all.keys().copied().collect()
-    }
-
-    pub(super) fn share(&self, id: ShareId) -> Option<&Share> {
-        self.extensions.shares.all.get(&id).map(Arc::as_ref)
-    }
-
     pub(super) fn share_with_prices(&self, id: ShareId) -> Option<(&Share, &Prices)> {
-        self.share(id).zip(self.orders.prices())
+        self.extensions.shares.share(id).zip(self.orders.prices())
     }
 
     pub(super) fn share_mut(&mut self, id: ShareId) -> Option<&mut Share> {
@@ -225,12 +225,12 @@ impl Sale {
         if changes.is_stale || self.extensions.shares.stated_for != basis {
             self.extensions.shares.stated_for = basis;
             self.index_shares();
-            for id in self.share_ids() {
+            for id in self.extensions.shares.ids() {
                 self.send_statement(id);
             }
         } else if changes.has_use || !decided.is_empty() {
             let decided = [decided, &changes.holds].concat();
-            for id in self.share_ids() {
+            for id in self.extensions.shares.ids() {
                 self.send_use_update(id, &changes.codes, &decided);
             }
         }
@@ -258,7 +258,7 @@ impl Sale {
     }
 
     fn send_statement(&mut self, id: ShareId) {
-        let Some(share) = self.share(id) else { return };
+        let Some(share) = self.extensions.shares.share(id) else { return };
         let used = self.orders.prices().map(|it| share.usage(it)).unwrap_or_default();
         let target = &share.current.terms.target;
         let participation = Participation {
@@ -301,7 +301,7 @@ impl Sale {
 
     pub(crate) fn restate_shares(&mut self) {
         let epoch = self.protocol().serial.epoch;
-        for id in self.share_ids() {
+        for id in self.extensions.shares.ids() {
             if let Some(share) = self.share_mut(id) {
                 // The organiser may have lost these grants.
                 share.reservations.clear();
@@ -313,7 +313,7 @@ impl Sale {
 
     /// Ends the shares of an organiser of which a restore has left nothing.
     pub(crate) fn abandon_shares(&mut self, peer: SaleId) {
-        for id in self.share_ids().into_iter().filter(|(organiser, _)| *organiser == peer) {
+        for id in self.extensions.shares.ids().into_iter().filter(|(organiser, _)| *organiser == peer) {
             self.end_share(id);
             self.report_discrepancy("shared promo code", Vec::new(), Finding::Kept { peer });
         }

@@ -28,7 +28,7 @@ impl Sale {
         if old.is_none() {
             check_len(offers.all.len().saturating_add(1), OFFERS_MAX)?;
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
         let current = VersionedTerms {
             version: self.offer_version_after(old.map_or(0, |old| old.version)),
             terms: terms.clone(),

@@ -53,7 +53,7 @@ impl Sale {
         let held = self.restore_hold(payment, expired, changes).ok_or(Rejection::HoldExpired)?;
 
         self.move_deadline(held, until_ms, changes);
-        self.change_payment(payment.order, |it| {
+        self.edit_orders().change_payment(payment.order, |it| {
             (it.stage, it.is_open, it.lapsed) = (Stage::Awaiting, true, None);
             it.details.get_or_insert_default().wait = WaitStage::Running { remind_at_ms: None };
         });

@@ -33,7 +33,7 @@ impl Sale {
             }
             count = count.max(booking.number.saturating_add(1));
         }
-        self.check_protocol_capacity()?;
+        self.extensions.protocol.check_capacity()?;
 
         let (now_ms, level) = (self.now_ms, self.level);
         // An order that a debit no longer names needs an update too.
@@ -107,7 +107,7 @@ impl Sale {
         let (order, mut left) = (payment.order, money.amount);
         for is_owed in [true, false] {
             for index in 0..payment.charges.len() {
-                let charge = self.charge_at(order, index);
+                let charge = self.order_book().charge_at(order, index);
                 let Some(charge) = charge.filter(|it| it.money.currency == money.currency && it.elsewhere.is_none())
                 else {
                     continue;

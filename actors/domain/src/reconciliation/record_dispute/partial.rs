@@ -15,6 +15,7 @@ use crate::orders::TicketRecord;
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::Commitments;
 
 impl Sale {
     /// Returns whether a dispute is lost, but leaves money that pays for a ticket which cannot be returned.
@@ -22,20 +23,14 @@ impl Sale {
         if !self.has(Feature::PartialDisputes) || dispute.stage != DisputeStage::Lost {
             return false;
         }
-        let paying = self.charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
+        let paying = self.order_book().charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
         let Some(mut charge) = paying.cloned() else {
             return false;
         };
         charge.lose_in_part(dispute, self.now_ms);
         charge.refunded() < charge.money.amount
             && self.payment(order).map_or(0, Payment::refundable) > 0
-            && (self.pays_for_other_events(order) || self.pays_for_spent_ticket(order))
-    }
-
-    /// Returns whether a payment pays for tickets whose scans this event does not see.
-    fn pays_for_other_events(&self, order: OrderId) -> bool {
-        self.season(order).is_some_and(|it| it.standing == SeasonStatus::Sold && !it.is_refunded())
-            || self.lent(FundSource::Payment { order }) > 0
+            && (self.commitments().pays_for_other_events(order) || self.pays_for_spent_ticket(order))
     }
 
     /// A ticket whose time has come counts too, because not every venue scans.
@@ -45,7 +40,7 @@ impl Sale {
                 || (1..=self.now_ms).contains(&self.ticket_starts_ms(&ticket))
                 || !self.has_free_return(&ticket, self.now_ms)
         };
-        let funded = self.amounts_paid_by(payment, &self.orders_funded_by(payment));
+        let funded = self.order_book().amounts_paid_by(payment, &self.order_book().orders_funded_by(payment));
         !self.sells_gift_cards() && funded.iter().filter_map(|(id, _)| self.tickets(*id).ok()).flatten().any(is_spent)
     }
 
@@ -64,12 +59,20 @@ impl Sale {
         self.change_payments_and_draft(order, |payments| {
             payments.update_charge(order, index, |charge| charge.lose_in_part(dispute, now_ms))
         });
-        for id in self.orders_funded_by(order) {
+        for id in self.order_book().orders_funded_by(order) {
             if id == order || self.is_paid(id) {
                 self.announce_payment_change(id);
             }
         }
         self.post(Cause::Dispute, order);
         self.assign_advance(order, index, changes)
+    }
+}
+
+impl Commitments<'_> {
+    /// Returns whether a payment pays for tickets whose scans this event does not see.
+    fn pays_for_other_events(self, order: OrderId) -> bool {
+        self.season(order).is_some_and(|it| it.standing == SeasonStatus::Sold && !it.is_refunded())
+            || self.book.lent(FundSource::Payment { order }) > 0
     }
 }

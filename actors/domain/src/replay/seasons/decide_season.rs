@@ -16,7 +16,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         // The command was sent before the upgrade, and a transaction has taken the round over since.
-        if self.open_rounds().any(|it| it == (order, round)) {
+        if self.extensions.protocol.open_rounds().any(|it| it == (order, round)) {
             return success();
         }
         self.decide_round(order, round, refusal, changes)

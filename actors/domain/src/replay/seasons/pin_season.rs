@@ -29,7 +29,7 @@ impl Sale {
         match self.season(order) {
             None if round == PURCHASE_ROUND => {
                 let held = self.check_season_hold(order, terms.hold, terms.partner)?;
-                self.check_same_hold(&held, seats, paid.map(|(_, money)| money))?;
+                self.pricing().check_same_hold(&held, seats, paid.map(|(_, money)| money))?;
                 let season = Season {
                     share: paid.map(|(event, paid)| Share::new(event, paid.amount)),
                     ..Season::unsold(terms.clone())

@@ -36,7 +36,9 @@ impl Sale {
                 SeasonStatus::Unsold => return success(),
                 SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
-            None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => Season::unsold(terms.clone()),
+            None if round == PURCHASE_ROUND && self.commitments().check_season_capacity().is_ok() => {
+                Season::unsold(terms.clone())
+            }
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
             _ => return success(),
         };

@@ -14,6 +14,7 @@ use crate::orders::season_part::{PURCHASE_ROUND, Season, Share, Stage};
 use crate::packages::seasons::StepReply;
 use crate::protocol::Refusal;
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// A round is aborted if an event has not replied within this time.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;
@@ -96,19 +97,21 @@ impl Sale {
             }
             Stage::Pinned { since_ms, .. } => Goal::Decide { round, due_ms: since_ms.saturating_add(DECIDE_WITHIN_MS) },
         };
-        let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
+        let request = |event: &SaleId| (*event, self.order_book().round_command(order, season, *event));
         Some(SeasonStep { order, home: coordinator, commands: season.others.iter().map(request).collect(), goal })
     }
+}
 
+impl OrderBook<'_> {
     /// Returns the command for another event in the current phase of the round.
-    fn round_command(&self, order: OrderId, season: &Season, event: SaleId) -> Service {
+    fn round_command(self, order: OrderId, season: &Season, event: SaleId) -> Service {
         let (terms, round) = (season.terms.clone(), season.round);
         if !season.is_pinned() {
             return Service::SettleSeason { order, round, terms, is_agreed: season.refusal.is_none() };
         }
         // Only a purchase sends the seats and the event's share of the payment.
         let is_purchase = round == PURCHASE_ROUND;
-        let held = self.hold(terms.hold).filter(|_| is_purchase);
+        let held = self.seating.hold(terms.hold).filter(|_| is_purchase);
         // `kept` has each event's unrefunded share.
         let share = season.kept.iter().find(|(it, _)| *it == event);
         let paid = share.zip(self.payment(order)).filter(|_| is_purchase);

@@ -52,7 +52,7 @@ impl Sale {
         if group.orders.len() >= group.buyers.into() {
             group.stage = GroupStage::Complete;
             for member in &group.orders {
-                self.end_group_wait(*member, GroupStage::Complete);
+                self.edit_orders().end_group_wait(*member, GroupStage::Complete);
                 self.mark_order_changed(*member);
             }
         }

@@ -6,17 +6,12 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::Span;
 
 use crate::money::ledger::{Account, Cause};
-use crate::orders::purchase::{Claim, Share, ShareId, SourceKind, SourceStatus, share_id};
+use crate::orders::purchase::{Claim, Purchases, Share, ShareId, SourceKind, SourceStatus, share_id};
 use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
 
 impl Sale {
-    /// Returns whether the payer of a basket has refunded this part's share, which ends its tickets.
-    pub(crate) fn is_recalled(&self, own: Link, payer: Link) -> bool {
-        self.has_share_status(FundSource::Share { id: share_id(payer, own, 0) }, SourceStatus::Refunded)
-    }
-
     /// Ends the tickets that an order's first `count` shares pay for, also after exchanges. The lender cannot if it has
     /// lost its loans. Returns whether any of that money was left.
     pub(crate) fn recall_shares(&mut self, own: Link, lender: Link, count: usize, changes: &mut Vec<Change>) -> bool {
@@ -69,7 +64,7 @@ impl Sale {
         };
         let before = *share;
         share.status = before.status.max(claim.status);
-        let holders = self.share_holders(source);
+        let holders = self.order_book().share_holders(source);
         if before.status < claim.status {
             if claim.status == SourceStatus::Lost {
                 self.replace_share_refunds(id, before, claim.refunded, replaced);
@@ -79,7 +74,7 @@ impl Sale {
                 self.apply_source_status(order, source, claim.status, changes);
             }
         }
-        let left = |sale: &Sale| sale.borrowed(source).map_or(0, |it| it.left);
+        let left = |sale: &Sale| sale.extensions.purchases.borrowed(source).map_or(0, |it| it.left);
         for order in holders {
             self.refund_from(order, source, left(self).saturating_sub(claim.limit));
         }
@@ -127,5 +122,12 @@ impl Sale {
             self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
             self.post(Cause::Dispute, order);
         }
+    }
+}
+
+impl Purchases {
+    /// Returns whether the payer of a basket has refunded this part's share, which ends its tickets.
+    pub(crate) fn is_recalled(&self, own: Link, payer: Link) -> bool {
+        self.has_share_status(FundSource::Share { id: share_id(payer, own, 0) }, SourceStatus::Refunded)
     }
 }

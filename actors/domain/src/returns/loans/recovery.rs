@@ -94,7 +94,7 @@ impl Sale {
     /// Returns how much of a share pays for tickets, is retained, or is lent again.
     fn money_from_share(&self, id: ShareId) -> i64 {
         let source = FundSource::Share { id };
-        let holders = self.share_holders(source).into_iter();
+        let holders = self.order_book().share_holders(source).into_iter();
         let funds = holders.flat_map(|it| [self.funds(it), self.money_of(it).kept].concat());
         let here = funds.filter(|it| it.source == source).map(|it| it.amount);
         sum(here.chain([self.lent(source)]))

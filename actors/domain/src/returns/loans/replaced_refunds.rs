@@ -16,6 +16,7 @@ use onsale_core::price::sum;
 use crate::orders::purchase::{Share, ShareId};
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     /// Records the payees of money that is about to be refunded to a source.
@@ -23,7 +24,7 @@ impl Sale {
         if !self.has(Feature::RefundPayees) {
             return;
         }
-        let (own, share) = match (source, self.borrowed(source)) {
+        let (own, share) = match (source, self.extensions.purchases.borrowed(source)) {
             (FundSource::Share { id }, Some(share)) => {
                 (share.order, Some((id, share.amount.saturating_sub(share.left))))
             }
@@ -32,11 +33,11 @@ impl Sale {
         };
         let is_other = |&(payee, amount): &(Payee, i64)| amount > 0 && payee != Payee::Order { order: own };
         let payees = Vec::from_iter(payees.iter().copied().filter(is_other));
-        if payees.is_empty() || self.has_lost_dispute(source) {
+        if payees.is_empty() || self.order_book().has_lost_dispute(source) {
             return;
         }
         let Some((id, mut from)) = share else {
-            return self.change_payment(own, |payment| {
+            return self.edit_orders().change_payment(own, |payment| {
                 if let Some(charge) = payment.charges.iter_mut().find(|it| it.disposition == ChargeDisposition::Pays) {
                     charge.note_payees(&payees);
                 }
@@ -58,14 +59,19 @@ impl Sale {
         claimed_here: i64,
     ) -> Option<i64> {
         let (source, charge) = (FundSource::Payment { order }, self.payment(order)?.charges.get(index)?);
-        let season_refunds = self.season_refunds(order);
-        if !self.knows_payees(source, charge.repayments(), sum(season_refunds.iter().map(|(_, amount)| *amount))) {
+        let season_refunds = self.commitments().season_refunds(order);
+        if !self.order_book().knows_payees(
+            source,
+            charge.repayments(),
+            sum(season_refunds.iter().map(|(_, amount)| *amount)),
+        ) {
             return None;
         }
         let mut claimed = claimed_here;
         if charge.disposition == ChargeDisposition::Pays {
             let shares = self.season(order).into_iter().flat_map(|it| &it.kept).map(|(_, share)| *share);
-            claimed = sum(shares.chain([claimed, self.lent(source), self.parked(order).unwrap_or(0)]));
+            claimed =
+                sum(shares.chain([claimed, self.lent(source), self.extensions.purchases.parked(order).unwrap_or(0)]));
         }
         let replaced = Repayment::within(charge.repayments(), &charge.spans_replaced_by(dispute, claimed));
         self.replace_season_refunds(order, season_refunds, &replaced);
@@ -79,8 +85,8 @@ impl Sale {
         let (source, repaid) = (FundSource::Share { id }, share.amount.saturating_sub(share.left));
         let recorded = self.purchase(share.order).into_iter().flat_map(|it| &it.repayments);
         let recorded = Vec::from_iter(recorded.filter(|(share_id, _)| *share_id == id).map(|(_, it)| *it));
-        let holders = self.share_holders(source);
-        if !self.knows_payees(source, &recorded, 0) {
+        let holders = self.order_book().share_holders(source);
+        if !self.order_book().knows_payees(source, &recorded, 0) {
             return self.guess_share_refunds(source, &holders, repaid.saturating_sub(refunded));
         }
         let unreported = Span { from: refunded.saturating_add(Span::total(spans)), amount: repaid };
@@ -95,16 +101,9 @@ impl Sale {
         }
     }
 
-    /// Returns whether all that other events have given back to a source is recorded.
-    fn knows_payees(&self, source: FundSource, recorded: &[Repayment], by_seasons: i64) -> bool {
-        let loans = self.loans_from(source).into_iter().map(|(_, it)| it.amount.saturating_sub(it.left));
-        self.has(Feature::RefundPayees)
-            && Repayment::total(recorded, |it| !matches!(it, Payee::Order { .. })) >= sum(loans.chain([by_seasons]))
-    }
-
     /// Updates this event's orders, and prepares the claims that tell the borrowers.
     fn replace_refunds(&mut self, source: FundSource, replaced: &[Repayment]) {
-        for (order, mut loan) in self.loans_from(source) {
+        for (order, mut loan) in self.order_book().loans_from(source) {
             let spans = Repayment::of_loan(replaced, loan.id);
             loan.claim.refunded = loan.amount.saturating_sub(loan.left).saturating_sub(Span::total(&spans));
             self.put_loan(order, loan);
@@ -121,7 +120,7 @@ impl Sale {
 
     /// Takes up to `max` off an order's refunded total, and returns that amount.
     pub(crate) fn lower_refunded_total(&mut self, order: OrderId, max: i64) -> i64 {
-        let returned = self.refunded_total(order);
+        let returned = self.order_book().refunded_total(order);
         let part = max.min(returned).max(0);
         if part > 0 {
             self.checks_passed = true;
@@ -136,9 +135,10 @@ impl Sale {
     /// The refunds that a borrower asked for during the dispute are known. Earlier ones are attributed to this event's
     /// `orders` first.
     pub(crate) fn guess_borrowers_refunds(&mut self, source: FundSource, orders: &[OrderId], unpaid: i64) -> i64 {
-        let loans = self.loans_from(source);
+        let loans = self.order_book().loans_from(source);
         let mut replaced = sum(loans.iter().map(|(_, loan)| loan.on_hold));
-        let borrowers_least = unpaid.saturating_sub(sum(orders.iter().map(|order| self.refunded_total(*order))));
+        let borrowers_least =
+            unpaid.saturating_sub(sum(orders.iter().map(|order| self.order_book().refunded_total(*order))));
         for (order, mut loan) in loans {
             let earlier = loan.repaid_before_dispute();
             let part = borrowers_least.saturating_sub(replaced).clamp(0, earlier);
@@ -160,5 +160,14 @@ impl Sale {
         for (order, most) in Vec::from_iter(known.chain(others)) {
             rest = rest.saturating_sub(self.lower_refunded_total(order, rest.min(most)));
         }
+    }
+}
+
+impl OrderBook<'_> {
+    /// Returns whether all that other events have given back to a source is recorded.
+    fn knows_payees(self, source: FundSource, recorded: &[Repayment], by_seasons: i64) -> bool {
+        let loans = self.loans_from(source).into_iter().map(|(_, it)| it.amount.saturating_sub(it.left));
+        Feature::RefundPayees.is_active_at(self.level)
+            && Repayment::total(recorded, |it| !matches!(it, Payee::Order { .. })) >= sum(loans.chain([by_seasons]))
     }
 }

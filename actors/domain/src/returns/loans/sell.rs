@@ -12,10 +12,11 @@ use onsale_core::seating::CheckedHold;
 
 use crate::money::ledger::{Account, Cause};
 use crate::orders::outbox::SlowPaymentStage;
-use crate::orders::purchase::{SourceKind, SourceStatus};
+use crate::orders::purchase::{Purchases, SourceKind, SourceStatus};
 use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::parts::{Commitments, StoredValue};
 
 /// The part of a multi-event basket's payment that pays for one order.
 pub(crate) struct BasketShare {
@@ -25,11 +26,6 @@ pub(crate) struct BasketShare {
 }
 
 impl Sale {
-    /// Returns what is left of a payment that waits for a transaction's decision.
-    pub fn parked(&self, order: OrderId) -> Option<i64> {
-        self.purchase(order)?.parked
-    }
-
     /// Posts a drafted charge that has no order yet.
     pub(crate) fn park_payment(&mut self, order: OrderId, amount: i64) {
         self.purchase_mut(order).parked = Some(amount);
@@ -39,7 +35,7 @@ impl Sale {
 
     /// Ends the wait of a payment, and drafts all of it but `lent` out of the clearing account.
     pub(crate) fn unpark(&mut self, order: OrderId, lent: i64) -> Option<Fund> {
-        let amount = self.parked(order)?.saturating_sub(lent).max(0);
+        let amount = self.extensions.purchases.parked(order)?.saturating_sub(lent).max(0);
         self.purchase_mut(order).parked = None;
         self.draft(Account::Clearing, amount);
         Some(Fund { source: FundSource::Payment { order }, amount })
@@ -53,13 +49,6 @@ impl Sale {
                 self.notify_payer(order, SlowPaymentStage::Failed);
             }
         }
-    }
-
-    /// Returns whether money has arrived for a basket or an exchange that has no order. Its refund sends an email.
-    pub(crate) fn is_charged_without_order(&self, order: OrderId) -> bool {
-        let payment = self.payment(order).filter(|it| !it.charges.is_empty());
-        payment.is_some_and(|it| it.is_for_exchange() || self.basket(order).is_some())
-            && self.orders.get(order).is_none()
     }
 
     /// Divides a parked payment between this event's order and the `others`.
@@ -76,7 +65,7 @@ impl Sale {
         };
         let source = FundSource::Payment { order };
         let hold = held.hold().id;
-        let by_card = self.gift_card_part(hold, order);
+        let by_card = self.stored_value().gift_card_part(hold, order);
         for &(borrower, amount) in others {
             let fund = (amount > 0).then_some(Fund { source, amount });
             self.lend(own, borrower, fund.as_slice(), 0);
@@ -99,18 +88,13 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         let hold = held.hold().id;
-        let by_card = self.gift_card_part(hold, order);
+        let by_card = self.stored_value().gift_card_part(hold, order);
         let seats = self.place_order(held, order, new, reference, changes);
         let credit = (amount > 0).then_some((kind, amount));
         let funds = self.borrow(own, payer, credit.as_slice());
         self.post_basket_part(order, funds, hold, by_card);
         self.catch_up_with_sources(order, changes);
         seats
-    }
-
-    /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
-    fn gift_card_part(&self, hold: HoldId, order: OrderId) -> i64 {
-        self.reserved_gift_card(hold, order).map_or(0, |(_, amount)| amount)
     }
 
     /// The gift card is listed first, because refunds draw on the last fund first.
@@ -148,14 +132,37 @@ impl Sale {
             }
         }
         let source = FundSource::Payment { order };
-        if self.has_lost_dispute(source) {
+        if self.order_book().has_lost_dispute(source) {
             // The dispute has written off all that was parked.
             self.clear_loans(source);
             self.announce_source(source, SourceStatus::Lost);
             self.cancel_charged_back(order, changes);
-        } else if self.has_open_dispute(source) {
+        } else if self.commitments().has_open_dispute(source) {
             self.announce_source(source, SourceStatus::Disputed);
         }
         self.assign_paying_advance(order, changes);
+    }
+}
+
+impl Purchases {
+    /// Returns what is left of a payment that waits for a transaction's decision.
+    pub(crate) fn parked(&self, order: OrderId) -> Option<i64> {
+        self.purchase(order)?.parked
+    }
+}
+
+impl Commitments<'_> {
+    /// Returns whether money has arrived for a basket or an exchange that has no order. Its refund sends an email.
+    pub(crate) fn is_charged_without_order(self, order: OrderId) -> bool {
+        let payment = self.book.payment(order).filter(|it| !it.charges.is_empty());
+        payment.is_some_and(|it| it.is_for_exchange() || self.basket(order).is_some())
+            && self.book.orders.get(order).is_none()
+    }
+}
+
+impl StoredValue<'_> {
+    /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
+    fn gift_card_part(self, hold: HoldId, order: OrderId) -> i64 {
+        self.reserved_gift_card(hold, order).map_or(0, |(_, amount)| amount)
     }
 }

@@ -42,7 +42,7 @@ impl Sale {
             transfers.insert(order, OpenDebits { organiser, debits, is_reversal });
         }
         if is_reversal != was_reversal {
-            self.announce_suspension(source, self.orders_funded_by(order));
+            self.announce_suspension(source, self.order_book().orders_funded_by(order));
         }
     }
 
@@ -64,13 +64,15 @@ impl Sale {
             shares.remove(&id);
         }
         let source = FundSource::Share { id };
-        self.announce_suspension(source, self.share_holders(source));
+        self.announce_suspension(source, self.order_book().share_holders(source));
     }
 
     /// Reports a change to the partners, the gift cards and the borrowers of the orders that a source has paid for.
     pub(crate) fn announce_suspension(&mut self, source: FundSource, orders: Vec<OrderId>) {
         for order in orders {
-            if self.premium_source(order) == Some(source) || self.funds(order).iter().any(|it| it.source == source) {
+            if self.order_book().premium_source(order) == Some(source)
+                || self.funds(order).iter().any(|it| it.source == source)
+            {
                 self.announce_payment_change(order);
             }
             self.update_issued_cards(Cause::Dispute, order);
@@ -115,9 +117,9 @@ impl Sale {
     }
 
     pub(crate) fn suspend_gift_payment(&mut self, id @ (order, key): EntryId, is_suspended: bool) {
-        if self.gift_entry(id).is_some_and(|it| it.is_suspended != is_suspended) {
+        if self.stored_value().gift_entry(id).is_some_and(|it| it.is_suspended != is_suspended) {
             self.change_gift_entry(id, |it| it.is_suspended = is_suspended);
-            self.announce_suspension(FundSource::Voucher { key }, self.with_successors(order));
+            self.announce_suspension(FundSource::Voucher { key }, self.order_book().with_successors(order));
         }
     }
 }

@@ -11,9 +11,11 @@ use onsale_core::ticket::TicketNumber;
 use crate::event::policy::Policy;
 use crate::money::ledger::Ledger;
 use crate::orders::outbox::{FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic};
+use crate::orders::ticket_records::TicketRecords;
 use crate::orders::vault::VaultEntry;
 use crate::sale::Sale;
 use crate::sale::after_sale::{AfterSaleHeader, AfterSaleRecord, EventStatus, LeaseStage, TicketCounts};
+use crate::sale::parts::{OrderBook, StoredValue};
 
 /// Bulk refunds, such as for a cancelled event, pause while this many refunds are pending at payment providers.
 const PENDING_REFUNDS_MAX: u32 = 4_000;
@@ -46,14 +48,12 @@ impl Sale {
         &self.after_sale.ledger
     }
 
-    /// Returns an order's after-sale record, which holds its returns, invoices and contact.
     pub fn after_sale_record(&self, order: OrderId) -> Option<&AfterSaleRecord> {
-        self.after_sale.records.get(order.0)
+        self.order_book().after_sale_record(order)
     }
 
-    /// Returns whether an order was imported, or exchanged for one that was.
     pub fn is_imported(&self, order: OrderId) -> bool {
-        self.after_sale_record(order).is_some_and(|record| record.imported.is_some())
+        self.order_book().is_imported(order)
     }
 
     /// Returns the order with this number, counted from 0.
@@ -66,13 +66,12 @@ impl Sale {
         self.orders.len() as u32
     }
 
-    /// Returns how many times the sale was reset in test mode.
     pub fn reset_count(&self) -> u32 {
-        self.orders.feed().epoch
+        self.order_book().reset_count()
     }
 
     pub fn voucher(&self, key: u128) -> Option<i64> {
-        self.after_sale.vouchers.get(key).copied()
+        self.stored_value().voucher(key)
     }
 
     /// Returns the policy under which an order was placed.
@@ -114,10 +113,6 @@ impl Sale {
         self.after_sale.unusual.get(number as usize).copied()
     }
 
-    pub(crate) fn all_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.orders.payments().into_iter().flat_map(Payments::all)
-    }
-
     /// Returns the cursors of the destinations that have unprocessed outbox entries.
     pub fn pending_destinations(&self) -> impl Iterator<Item = &OutboxCursor> {
         let cursors = self.after_sale_header().positions.iter();
@@ -145,12 +140,12 @@ impl Sale {
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
         // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)
-            || self.slow_payment_due(now_ms).is_some()
+            || self.order_terms().slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
             || (self.orders_to_sweep() > 0
                 || self.due_section_refunds().next().is_some()
                 || self.due_group_order(now_ms).is_some())
-                && self.pending_refunds() < PENDING_REFUNDS_MAX
+                && self.order_book().pending_refunds() < PENDING_REFUNDS_MAX
     }
 
     /// Returns whether a notification or a `SweepOrders` is pending, now or later.
@@ -161,7 +156,7 @@ impl Sale {
             && (self.orders_to_sweep() > 0
                 || !self.extensions.plan.to_refund.is_empty()
                 || self.has_reminders_at(u64::MAX)
-                || self.slow_payment_due(u64::MAX).is_some()
+                || self.order_terms().slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
                 || self.due_group_order(u64::MAX).is_some()
                 || self.pending_destinations().next().is_some())
@@ -185,15 +180,54 @@ impl Sale {
     }
 
     pub(crate) fn is_event_cancelled(&self) -> bool {
-        self.after_sale.header.status == EventStatus::Cancelled
+        self.after_sale.header.is_event_cancelled()
+    }
+
+    pub(crate) fn is_given_away(&self, ticket: TicketNumber) -> bool {
+        self.after_sale.ticket_records.is_given_away(ticket)
+    }
+}
+
+impl<'a> OrderBook<'a> {
+    /// Returns an order's after-sale record, which holds its returns, invoices and contact.
+    pub(crate) fn after_sale_record(self, order: OrderId) -> Option<&'a AfterSaleRecord> {
+        self.records.get(order.0)
+    }
+
+    /// Returns whether an order was imported, or exchanged for one that was.
+    pub(crate) fn is_imported(self, order: OrderId) -> bool {
+        self.after_sale_record(order).is_some_and(|record| record.imported.is_some())
+    }
+
+    /// Returns how many times the sale was reset in test mode.
+    pub(crate) fn reset_count(self) -> u32 {
+        self.orders.feed().epoch
+    }
+
+    pub(crate) fn all_payments(self) -> impl Iterator<Item = &'a Payment> {
+        self.orders.payments().into_iter().flat_map(Payments::all)
+    }
+}
+
+impl StoredValue<'_> {
+    pub(crate) fn voucher(self, key: u128) -> Option<i64> {
+        self.vouchers.get(key).copied()
+    }
+}
+
+impl AfterSaleHeader {
+    pub(crate) fn is_event_cancelled(&self) -> bool {
+        self.status == EventStatus::Cancelled
     }
 
     pub(crate) fn check_not_cancelled(&self) -> Result<(), Rejection> {
         if self.is_event_cancelled() { Err(Rejection::EventCancelled) } else { Ok(()) }
     }
+}
 
+impl TicketRecords {
     /// Returns whether a ticket belongs to the recipient of a gift.
     pub(crate) fn is_given_away(&self, ticket: TicketNumber) -> bool {
-        self.ticket_record(ticket).is_some_and(|record| record.is_given)
+        self.get(ticket).is_some_and(|record| record.is_given)
     }
 }

@@ -32,7 +32,7 @@ pub struct AfterSaleRecord {
     pub profit: i64,
     /// The time and amount of each sum that the partner collected (positive) or must refund (negative).
     pub at_partner: Vec<(u64, i64)>,
-    /// When the buyer chose the tickets, if this order inherited that time in an exchange. See `Sale::chosen_at_ms`.
+    /// When the buyer chose the tickets, if this order inherited that in an exchange. See `OrderBook::chosen_at_ms`.
     pub chosen_at_ms: Option<u64>,
     pub referral: String,
     /// The number of the envelope with the buyer's addresses.
@@ -78,8 +78,8 @@ pub enum FundSource {
     Voucher {
         key: u128,
     },
-    /// This event's share of money that pays for several events. `Sale::borrowed` finds the share of a basket or an
-    /// exchange. Any other is that of a season ticket, and has the ID of its order.
+    /// This event's share of money that pays for several events. `Purchases::borrowed` finds the share of a basket or
+    /// an exchange. Any other is that of a season ticket, and has the ID of its order.
     Share {
         id: ShareId,
     },

@@ -14,6 +14,7 @@ use onsale_core::violation::InvariantReporter;
 use crate::money::ledger::{Account, Cause};
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
+use crate::sale::parts::OrderBook;
 
 impl Sale {
     pub(crate) fn check_after_sale(&self, claim: &mut InvariantReporter<'_>) {
@@ -24,7 +25,7 @@ impl Sale {
         let unbalanced = self.ledger().postings().find(|posting| !posting.is_balanced());
         check("each posting sums to zero", unbalanced.map(|posting| format!("{posting:?}")));
         check("provider account balances match the payments", self.provider_mismatch());
-        check("refundable funds are covered", self.overdrawn());
+        check("refundable funds are covered", self.order_book().overdrawn());
         check("the voucher account equals the sum of voucher balances", self.voucher_mismatch());
         let records = &self.after_sale.ticket_records;
         let invalid = records.all().find(|(number, record)| {
@@ -40,7 +41,7 @@ impl Sale {
     /// account.
     fn provider_mismatch(&self) -> Option<String> {
         let mut ledger = self.ledger().clone();
-        for payment in self.all_payments() {
+        for payment in self.order_book().all_payments() {
             ledger.draft_charges(payment, &payment.charges, -1);
         }
         let transfers = self.ledger().postings().filter(|posting| posting.cause == Cause::Transfer);
@@ -52,8 +53,19 @@ impl Sale {
         leftover.map(|leg| format!("{leg:?}"))
     }
 
+    /// Reports a negative voucher balance, or a ledger account (a credit, so negative) that does not offset their sum.
+    fn voucher_mismatch(&self) -> Option<String> {
+        let left = || self.after_sale.vouchers.iter().copied();
+        let booked = self.ledger().balances().filter(|leg| leg.account == Account::Vouchers);
+        let difference = sum(left().chain(booked.map(|leg| leg.amount)));
+        let difference = difference.saturating_add(self.gift_card_balance());
+        (difference != 0 || left().any(|left| left < 0)).then(|| difference.to_string())
+    }
+}
+
+impl OrderBook<'_> {
     /// Describes an order whose funds exceed its price, or a payment that funds more than it has left.
-    fn overdrawn(&self) -> Option<String> {
+    fn overdrawn(self) -> Option<String> {
         let mut claimed: BTreeMap<OrderId, i64> = BTreeMap::new();
         for (id, record) in self.orders.records() {
             let funds = self.funds(id);
@@ -74,19 +86,10 @@ impl Sale {
         }
         let overdrawn = self.all_payments().find(|payment| {
             let order = payment.order;
-            let here = [claimed.get(&order).copied(), self.parked(order)];
+            let here = [claimed.get(&order).copied(), self.purchases.parked(order)];
             let lent = self.lent(FundSource::Payment { order });
             payment.refundable() < sum(here.into_iter().flatten().chain([lent]))
         });
         overdrawn.map(|payment| format!("{payment:?}"))
-    }
-
-    /// Reports a negative voucher balance, or a ledger account (a credit, so negative) that does not offset their sum.
-    fn voucher_mismatch(&self) -> Option<String> {
-        let left = || self.after_sale.vouchers.iter().copied();
-        let booked = self.ledger().balances().filter(|leg| leg.account == Account::Vouchers);
-        let difference = sum(left().chain(booked.map(|leg| leg.amount)));
-        let difference = difference.saturating_add(self.gift_card_balance());
-        (difference != 0 || left().any(|left| left < 0)).then(|| difference.to_string())
     }
 }

@@ -24,7 +24,7 @@ impl Sale {
         }
         // Shares are the parts of a price that go to the organiser, partners, tax and the platform. Returns at
         // log level 2 did not record theirs, so the ledger cannot be reconciled if there are any.
-        if !orders().any(|order| self.lost_tickets_at_level_2(order)) {
+        if !orders().any(|order| self.order_book().lost_tickets_at_level_2(order)) {
             let difference = self.share_mismatch();
             claim(
                 "the ledger has the shares of its orders",
@@ -48,7 +48,7 @@ impl Sale {
                 return Some("invoices less credit notes equal what was paid");
             }
         }
-        let money = self.recorded_money(order)?;
+        let money = self.order_book().recorded_money(order)?;
         let kept = Fund::total(&money.kept);
         // A valid ticket that the platform funds entirely has postings, although the buyer paid nothing.
         let is_free = self.is_paid(order) && self.listed_price_of_order(order)?.price.total == 0;

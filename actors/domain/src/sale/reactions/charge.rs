@@ -61,7 +61,7 @@ impl Sale {
                     let wrap = |(basket, held)| Purchase::Basket(basket, held);
                     checked.map(wrap).ok_or(ChargeDisposition::Owed)
                 }
-                Some(_) if self.awaits_difference(order) => Ok(Purchase::ExchangeDifference),
+                Some(_) if self.commitments().awaits_difference(order) => Ok(Purchase::ExchangeDifference),
                 Some(Deal::DateExchange) => Err(ChargeDisposition::Owed),
                 Some(Deal::AcrossEvents { parts }) => {
                     let checked = self.check_paid_season(payment, parts, &name.reference);
@@ -130,8 +130,8 @@ impl Sale {
             Err(_) => {
                 self.post(Cause::Stray, order);
                 if disposition == ChargeDisposition::Owed
-                    && self.is_charged_without_order(order)
-                    && self.parked(order).is_none()
+                    && self.commitments().is_charged_without_order(order)
+                    && self.extensions.purchases.parked(order).is_none()
                 {
                     self.notify_payer(order, crate::orders::outbox::SlowPaymentStage::Failed);
                 }

@@ -18,7 +18,7 @@ impl Sale {
         let at_ms = self.now_ms;
         for ticket in tickets {
             if self.ticket_record(*ticket).is_some_and(TicketRecord::is_inside) {
-                self.feed_scan(FeedTag::Scan, *ticket, at_ms, GATE);
+                self.edit_orders().feed_scan(FeedTag::Scan, *ticket, at_ms, GATE);
                 self.after_sale.ticket_records.update(*ticket, |record| {
                     record.scans.reserve_exact(1);
                     record.scans.push(Scan { id: at_ms, at_ms, gate: GATE.into(), is_exit: true, ..Scan::default() });

@@ -14,23 +14,16 @@ use onsale_core::ticket::TicketNumber;
 
 use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::sale::Sale;
+use crate::sale::parts::OrderBook;
 
 /// Enough for an annual pass that enters and exits every day.
 pub(crate) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(crate) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
-        let issued = self.nth_order(number.order).map_or(0, |it| self.issued_ticket_count(it));
-        if u32::from(number.place) >= issued {
-            return Err(Rejection::UnknownTicket);
-        }
-        Ok(())
-    }
-
     /// `generation` is the version of the scanned code, which a reissue raises.
     pub(crate) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> CommandResult {
         check_texts([&scan.gate])?;
-        self.check_issued(number)?;
+        self.order_book().check_issued(number)?;
         let record = self.ticket_record(number);
         // A scan that staff have undone must not come back through a retry or a repeated upload.
         if record.is_some_and(|it| it.has_undone(scan)) {
@@ -73,7 +66,7 @@ impl Sale {
         let is_first_entry = scan.is_entry() && !earlier_scans.iter().any(Scan::is_entry);
 
         self.checks_passed = true;
-        self.feed_scan(FeedTag::Scan, number, scan.id, &scan.gate);
+        self.edit_orders().feed_scan(FeedTag::Scan, number, scan.id, &scan.gate);
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_add(is_first_entry.into());
         self.after_sale.ticket_records.update(number, |record| {
@@ -96,5 +89,15 @@ impl Sale {
         let open_span = self.extensions.clock_offsets.spans.last().filter(|span| span.until_ms.is_none());
         let last_scan = self.ticket_record(ticket).and_then(|record| record.scans.last());
         open_span.zip(last_scan).is_none_or(|(span, scan)| !(span.from_ms..=self.now_ms).contains(&scan.at_ms))
+    }
+}
+
+impl OrderBook<'_> {
+    pub(crate) fn check_issued(self, number: TicketNumber) -> Result<(), Rejection> {
+        let issued = self.orders.nth(number.order).map_or(0, |it| self.issued_ticket_count(it));
+        if u32::from(number.place) >= issued {
+            return Err(Rejection::UnknownTicket);
+        }
+        Ok(())
     }
 }

@@ -16,11 +16,11 @@ impl Sale {
         needs_place: bool,
         changes: &mut Vec<Change>,
     ) -> CommandResult {
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         if self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
         }
-        if !self.check_visit(card, visit)? {
+        if !self.member_cards().check_visit(card, visit)? {
             return success();
         }
         if !visit.is_exit && self.has(Feature::CardPlaces) {

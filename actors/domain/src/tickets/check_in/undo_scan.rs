@@ -12,7 +12,7 @@ use crate::sale::Sale;
 impl Sale {
     /// `scan` is a scan's ID and gate, or `None` for the ticket's last scan.
     pub(crate) fn undo_scan(&mut self, number: TicketNumber, scan: Option<&(u64, String)>) -> CommandResult {
-        self.check_issued(number)?;
+        self.order_book().check_issued(number)?;
         let mut record = self.ticket_record(number).cloned().unwrap_or_default();
         let last = record.last_scan().map(|last| (last.id, last.gate.clone()));
         let Some((id, gate)) = scan.cloned().or(last).filter(|scan| !record.undone.contains(scan)) else {
@@ -25,7 +25,7 @@ impl Sale {
         let is_unused_again = had_entered && !record.has_entered();
 
         self.checks_passed = true;
-        self.feed_scan(FeedTag::ScanUndone, number, id, &gate);
+        self.edit_orders().feed_scan(FeedTag::ScanUndone, number, id, &gate);
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_sub(is_unused_again.into());
         self.after_sale.ticket_records.update(number, |stored| *stored = record);

@@ -20,7 +20,7 @@ impl Sale {
         holder: Option<&Arc<Envelope>>,
         recipient: Option<&Arc<Envelope>>,
     ) -> CommandResult {
-        let (ticket, _) = self.check_gift(partner, order, place, gift)?;
+        let (ticket, _) = self.ticket_book().check_gift(partner, order, place, gift)?;
         let invitee = self.invitee(ticket.number).ok_or(Rejection::NotOnOffer)?;
         let recipient = Arc::clone(recipient.unwrap_or(&invitee.envelope));
         self.send_ticket(partner, order, place, holder, &recipient)

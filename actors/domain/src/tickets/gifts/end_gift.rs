@@ -81,7 +81,7 @@ impl Sale {
         by_giver: bool,
         now_ms: u64,
     ) -> Result<(Ticket, Gift), Rejection> {
-        let (ticket, gift) = self.check_gift(partner, order, place, gift)?;
+        let (ticket, gift) = self.ticket_book().check_gift(partner, order, place, gift)?;
         if gift.is_pending {
             return Ok((ticket, gift));
         }

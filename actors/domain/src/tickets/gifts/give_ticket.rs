@@ -56,13 +56,13 @@ impl Sale {
         required: TransferPolicy,
     ) -> Result<(Ticket, TransferPolicy), Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
-        let ticket = self.ticket_of(order, place)?;
+        let ticket = self.ticket_book().ticket_of(order, place)?;
         let allowed = self.accepted_policy(number).transfer;
         // Each transfer policy includes the lower ones. High-demand mode forbids all transfers.
         if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
-        self.check_not_cancelled()?;
+        self.after_sale.header.check_not_cancelled()?;
         self.check_unused(order, &[ticket])?;
         self.check_no_pending_resale(ticket.number)?;
         self.check_reissue(&ticket)?;

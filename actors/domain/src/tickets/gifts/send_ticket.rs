@@ -20,7 +20,7 @@ impl Sale {
     ) -> CommandResult {
         self.vault.check_all(holder.into_iter().chain([recipient]))?;
         self.orders.check_paid(order, partner)?;
-        let number = self.ticket_of(order, place)?.number;
+        let number = self.ticket_book().ticket_of(order, place)?.number;
         self.give_ticket(partner, order, place, holder)?;
 
         let recipient = self.store_envelope(partner, Origin::Recipient { order, place }, recipient);

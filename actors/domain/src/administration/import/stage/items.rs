@@ -12,7 +12,7 @@ use onsale_core::ids::{BuyerId, SaleId, SeatRef};
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::price::{AMOUNT_MAX, Price, PricedTicket, TICKETS_MAX};
 use onsale_core::rejection::Rejection;
-use onsale_core::seating::ClosedCategories;
+use onsale_core::seating::{ClosedCategories, Seating};
 use onsale_core::ticket::TicketNumber;
 
 use crate::administration::import::{ImportedOrder, Item, Places};
@@ -24,6 +24,7 @@ use crate::orders::vault::Origin;
 use crate::protocol::transaction::first_and_others;
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
+use crate::sale::parts::{Pricing, Seats};
 use crate::tickets::TicketDetails;
 
 impl Sale {
@@ -44,7 +45,7 @@ impl Sale {
             Item::Voucher { key, amount } => {
                 self.orders.prices().ok_or(Rejection::NoPrices)?;
                 check_len(self.after_sale.vouchers.len(), ROWS_MAX)?;
-                self.check_imported_amount(*amount)?;
+                self.pricing().check_imported_amount(*amount)?;
                 if self.is_voucher_issued(*key) {
                     return Err(Rejection::ReferenceInUse);
                 }
@@ -63,13 +64,6 @@ impl Sale {
         }
     }
 
-    fn check_imported_amount(&self, amount: i64) -> Result<(), Rejection> {
-        if (0..=AMOUNT_MAX).contains(&amount) && self.is_multiple_of_step(None, amount) {
-            return Ok(());
-        }
-        Err(Rejection::AmountNotAllowed { most: AMOUNT_MAX.unsigned_abs() })
-    }
-
     fn stage_order(&mut self, order: &ImportedOrder, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         let _unused = self.orders.check_new(order.id)?;
         self.check_no_exchange_into(order.id)?;
@@ -83,7 +77,7 @@ impl Sale {
         check_len(order.tickets.len(), TICKETS_MAX)?;
         if !order.season.is_empty() {
             first_and_others(&order.season)?;
-            self.check_season_capacity()?;
+            self.commitments().check_season_capacity()?;
         }
         if order.tickets.iter().any(|ticket| self.imported_ticket(ticket.barcode).is_some()) {
             return Err(Rejection::MediumInUse);
@@ -93,9 +87,11 @@ impl Sale {
         let hold = self.transient_hold(order.hold(), BuyerId(0), order.partner, order.channel);
         let seats = match &order.places {
             Places::Named { seats } => seats.clone(),
-            Places::Best { section } => self.best_imported_seats(&hold, order.tickets.len() as u16, *section)?,
+            Places::Best { section } => {
+                best_imported_seats(&mut self.seating, &hold, order.tickets.len() as u16, *section)?
+            }
         };
-        let primary_places = self.check_exact_seats(&hold, &seats)?;
+        let primary_places = self.seats().check_exact_seats(&hold, &seats)?;
         // Each place must be a ticket by itself or a named pass, and together they must form a valid order.
         let mut singles = primary_places.as_slice().to_vec();
         if self.has(Feature::ImportedPasses) && matches!(order.places, Places::Named { .. }) {
@@ -124,33 +120,10 @@ impl Sale {
         let mut tickets = Vec::with_capacity(order.tickets.len());
         for ticket in &order.tickets {
             list.types.get(usize::from(ticket.kind)).ok_or(Rejection::UnknownTicketType { at: 0 })?;
-            self.check_imported_amount(ticket.price)?;
+            self.pricing().check_imported_amount(ticket.price)?;
             tickets.push(PricedTicket::new(ticket.kind, ticket.price));
         }
         Ok(Some(list.price_without_fees(version, self.now_ms, tickets)))
-    }
-
-    /// Finds the best available seats without taking them.
-    fn best_imported_seats(
-        &mut self,
-        hold: &Hold,
-        quantity: u16,
-        section: Option<u16>,
-    ) -> Result<Vec<SeatRun>, Rejection> {
-        let lines = [HoldLine::BestAvailable {
-            quantity,
-            category: CategoryChoice::Any,
-            section_count: section.is_some().into(),
-            accessible: false,
-            split: true,
-        }];
-        let empty = self.exact_seats(&SeatRuns::default());
-        let cmd = PlaceHold { lines: &lines, sections: section.as_slice(), ..empty.to_request(hold) };
-        self.seating.check_exist(&cmd)?;
-        let picked = self.seating.pick(&cmd, &ClosedCategories::default())?;
-        let seats = self.seating.places(&cmd, &picked);
-        self.seating.cancel_pick(picked);
-        Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun { section: seat.section, first: seat.seat, count: 1 })))
     }
 
     pub(super) fn commit_item(
@@ -243,4 +216,36 @@ impl Sale {
             Item::Holder { .. } | Item::Voucher { .. } => {}
         }
     }
+}
+
+impl Pricing<'_> {
+    fn check_imported_amount(self, amount: i64) -> Result<(), Rejection> {
+        if (0..=AMOUNT_MAX).contains(&amount) && self.is_multiple_of_step(None, amount) {
+            return Ok(());
+        }
+        Err(Rejection::AmountNotAllowed { most: AMOUNT_MAX.unsigned_abs() })
+    }
+}
+
+/// Finds the best available seats without taking them.
+fn best_imported_seats(
+    seating: &mut Seating,
+    hold: &Hold,
+    quantity: u16,
+    section: Option<u16>,
+) -> Result<Vec<SeatRun>, Rejection> {
+    let lines = [HoldLine::BestAvailable {
+        quantity,
+        category: CategoryChoice::Any,
+        section_count: section.is_some().into(),
+        accessible: false,
+        split: true,
+    }];
+    let empty = Seats { seating }.exact_seats(&SeatRuns::default());
+    let cmd = PlaceHold { lines: &lines, sections: section.as_slice(), ..empty.to_request(hold) };
+    seating.check_exist(&cmd)?;
+    let picked = seating.pick(&cmd, &ClosedCategories::default())?;
+    let seats = seating.places(&cmd, &picked);
+    seating.cancel_pick(picked);
+    Ok(Vec::from_iter(seats.iter().map(|seat| SeatRun { section: seat.section, first: seat.seat, count: 1 })))
 }

@@ -19,9 +19,10 @@ use onsale_core::violation::InvariantReporter;
 use super::{Party, TicketMoves};
 use crate::event::sections::SectionStatus;
 use crate::money::ledger::Cause;
-use crate::orders::vault::Origin;
+use crate::orders::vault::{Origin, Vault};
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
+use crate::sale::parts::{OrderBook, OrderTerms};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MovedOrders {
@@ -52,8 +53,62 @@ impl MovedOrder {
 }
 
 impl Sale {
+    /// Completes a move once the seating has the new places.
+    pub(crate) fn finish_move(&mut self, parties: Vec<Party>, moves: &TicketMoves, changes: &mut Vec<Change>) {
+        let (mut reordered, mut refunds) = (BTreeMap::new(), Vec::new());
+        for party in parties {
+            let earlier = party.order.and_then(|id| self.extensions.moved.orders.get(&id));
+            let mut refunded_to = earlier.map(|it| it.refunded_to.clone()).unwrap_or_default();
+            refunds.extend(self.order_terms().price_difference(&party, &mut refunded_to));
+            let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
+            tickets.sort_by_key(|(_, ticket)| ticket.to);
+            let positions = Vec::from_iter(tickets.iter().map(|(position, _)| *position));
+            let sold = party.order.and_then(|id| Some(self.orders.get(id)?.sold));
+            if let Some(prices) = self.orders.prices_mut().filter(|_| !positions.is_sorted()) {
+                prices.reorder(sold, party.hold, &positions);
+            }
+            if let Some(order) = party.order {
+                let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
+                bought.sort_unstable();
+                let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
+                Arc::make_mut(&mut self.extensions.moved.orders)
+                    .insert(order, MovedOrder { numbers, bought, refunded_to });
+            } else {
+                reordered.insert(party.hold, positions);
+            }
+        }
+        self.vault.reorder_checkouts(&reordered);
+        self.extensions.moved.last_request = Some(moves.request);
+        self.announce_move(moves, changes);
+        for (order, amount) in refunds {
+            self.refund_difference(order, amount);
+        }
+    }
+
+    /// Stores the new venue, notifies the buyers and offers them a refund.
+    fn announce_move(&mut self, moves: &TicketMoves, changes: &mut Vec<Change>) {
+        let mut waiting = core::mem::take(&mut self.extensions.waitlist.waiting);
+        for party in Arc::make_mut(&mut waiting) {
+            let is_retired = |it: &u16| self.section_status(*it) == SectionStatus::Retired;
+            if let Some(section) = party.wanted.section.filter(is_retired) {
+                party.wanted.section = moves.sections.get(&section).copied();
+            }
+        }
+        self.extensions.waitlist.waiting = waiting;
+        let _never_refused = self.put_directory_entry(&moves.announcement, changes);
+    }
+
+    fn refund_difference(&mut self, order: OrderId, amount: i64) {
+        let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
+        reversal.repay_as_goodwill(amount);
+        self.reverse(reversal);
+        self.post(Cause::Return, order);
+    }
+}
+
+impl OrderBook<'_> {
     /// Returns all the new places of each party that can move. The others stay, and so prevent the revision.
-    pub(crate) fn places_after_move(&self, parties: &[Party]) -> BTreeMap<Owner, SeatRuns> {
+    pub(crate) fn places_after_move(self, parties: &[Party]) -> BTreeMap<Owner, SeatRuns> {
         let movable = parties.iter().filter(|party| party.obstacle.is_none());
         BTreeMap::from_iter(movable.filter_map(|party| {
             let (owner, before) = match party.order {
@@ -79,41 +134,22 @@ impl Sale {
         }))
     }
 
-    /// Completes a move once the seating has the new places.
-    pub(crate) fn finish_move(&mut self, parties: Vec<Party>, moves: &TicketMoves, changes: &mut Vec<Change>) {
-        let (mut reordered, mut refunds) = (BTreeMap::new(), Vec::new());
-        for party in parties {
-            let earlier = party.order.and_then(|id| self.extensions.moved.orders.get(&id));
-            let mut refunded_to = earlier.map(|it| it.refunded_to.clone()).unwrap_or_default();
-            refunds.extend(self.price_difference(&party, &mut refunded_to));
-            let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
-            tickets.sort_by_key(|(_, ticket)| ticket.to);
-            let positions = Vec::from_iter(tickets.iter().map(|(position, _)| *position));
-            let sold = party.order.and_then(|id| Some(self.orders.get(id)?.sold));
-            if let Some(prices) = self.orders.prices_mut().filter(|_| !positions.is_sorted()) {
-                prices.reorder(sold, party.hold, &positions);
-            }
-            if let Some(order) = party.order {
-                let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
-                bought.sort_unstable();
-                let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
-                Arc::make_mut(&mut self.extensions.moved.orders)
-                    .insert(order, MovedOrder { numbers, bought, refunded_to });
-            } else {
-                reordered.insert(party.hold, positions);
-            }
-        }
-        self.reorder_checkouts(&reordered);
-        self.extensions.moved.last_request = Some(moves.request);
-        self.announce_move(moves, changes);
-        for (order, amount) in refunds {
-            self.refund_difference(order, amount);
+    pub(crate) fn check_moved_orders(self, claim: &mut InvariantReporter<'_>) {
+        for (id, moved) in self.moved.orders.iter() {
+            let gone = self.after_sale_record(*id).map_or(&[][..], |record| &record.gone);
+            let left = moved.numbers.iter().filter(|it| !gone.contains(it));
+            let mut all = Vec::from_iter(left.chain(gone).map(|it| u32::from(*it)));
+            all.sort_unstable();
+            let is_whole = all.into_iter().eq(0..self.issued_ticket_count(*id));
+            claim("a moved order has each of its tickets once", is_whole, format!("{id:?} {moved:?}"));
         }
     }
+}
 
+impl Vault {
     /// Keeps the holders and answers of unpaid orders with their tickets, which have no numbers yet.
     fn reorder_checkouts(&mut self, reordered: &BTreeMap<HoldId, Vec<u16>>) {
-        let entries = self.vault.checkouts(OrderId(0)..=OrderId(u128::MAX));
+        let entries = self.checkouts(OrderId(0)..=OrderId(u128::MAX));
         let changed = Vec::from_iter(entries.filter_map(|(_, number, entry)| {
             let mut origin = entry.origin;
             let Origin::Checkout { hold: Some(hold), place: Some(place), .. } = &mut origin else {
@@ -127,45 +163,23 @@ impl Sale {
             Some((number, origin))
         }));
         for (number, origin) in changed {
-            self.vault.set_origin(number, origin);
+            self.set_origin(number, origin);
         }
     }
+}
 
-    /// Stores the new venue, notifies the buyers and offers them a refund.
-    fn announce_move(&mut self, moves: &TicketMoves, changes: &mut Vec<Change>) {
-        let mut waiting = core::mem::take(&mut self.extensions.waitlist.waiting);
-        for party in Arc::make_mut(&mut waiting) {
-            let is_retired = |it: &u16| self.section_status(*it) == SectionStatus::Retired;
-            if let Some(section) = party.wanted.section.filter(is_retired) {
-                party.wanted.section = moves.sections.get(&section).copied();
-            }
-        }
-        self.extensions.waitlist.waiting = waiting;
-        let _never_refused = self.put_directory_entry(&moves.announcement, changes);
-    }
-
-    pub(crate) fn check_moved_orders(&self, claim: &mut InvariantReporter<'_>) {
-        for (id, moved) in self.extensions.moved.orders.iter() {
-            let gone = self.after_sale_record(*id).map_or(&[][..], |record| &record.gone);
-            let left = moved.numbers.iter().filter(|it| !gone.contains(it));
-            let mut all = Vec::from_iter(left.chain(gone).map(|it| u32::from(*it)));
-            all.sort_unstable();
-            let is_whole = all.into_iter().eq(0..self.issued_ticket_count(*id));
-            claim("a moved order has each of its tickets once", is_whole, format!("{id:?} {moved:?}"));
-        }
-    }
-
+impl OrderTerms<'_> {
     /// Returns what an order is owed for its new places, by its own price list, and records that in `refunded_to`. A
     /// discounted ticket gets the same proportion of what it cost. The prices must still be in their old order.
-    fn price_difference(&self, party: &Party, refunded_to: &mut BTreeMap<u16, i64>) -> Option<(OrderId, i64)> {
-        let order = party.order.filter(|_| self.has(Feature::CheaperPlaces))?;
-        let priced = self.listed_price_of_order(order)?;
+    fn price_difference(self, party: &Party, refunded_to: &mut BTreeMap<u16, i64>) -> Option<(OrderId, i64)> {
+        let order = party.order.filter(|_| Feature::CheaperPlaces.is_active_at(self.book.level))?;
+        let priced = self.book.pricing().listed_price_of_order(order)?;
         let (list, price) = (&priced.price_list.list, &*priced.price);
         let differences = party.tickets.iter().zip(&price.tickets).filter_map(|(ticket, paid)| {
             let to = ticket.to.filter(|to| *to != ticket.from)?;
             let bought = list.list_price(ticket.category, paid.kind)?;
             let before = refunded_to.get(&ticket.number).copied().unwrap_or(bought);
-            let after = list.list_price(self.category(to), paid.kind).filter(|after| *after < before)?;
+            let after = list.list_price(self.catalogue().category(to), paid.kind).filter(|after| *after < before)?;
             refunded_to.insert(ticket.number, after);
             Some(prorate(paid.price, before.saturating_sub(after), bought))
         });
@@ -173,13 +187,6 @@ impl Sale {
         // Add the tax, if the prices exclude it.
         let gross = list.gross(&list.prices_with_tax_rates(price));
         let amount = prorate(difference, gross, sum(price.tickets.iter().map(|it| it.price)));
-        Some((order, self.round_down_to_step(order, amount)))
-    }
-
-    fn refund_difference(&mut self, order: OrderId, amount: i64) {
-        let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
-        reversal.repay_as_goodwill(amount);
-        self.reverse(reversal);
-        self.post(Cause::Return, order);
+        Some((order, self.book.pricing().round_down_to_step(order, amount)))
     }
 }

@@ -15,6 +15,7 @@ use crate::money::invoicing::{InvoiceAmounts, InvoiceItem, InvoiceLine, TaxSubto
 use crate::money::ledger::{Account, Parties, PostedShares, Shares};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, OrderMoney};
+use crate::sale::parts::OrderTerms;
 
 impl Sale {
     /// Returns the amounts that the buyer has paid for an order, net of refunds.
@@ -48,7 +49,7 @@ impl Sale {
     /// Divides `funds` among the tickets and fees of an order's price. Returns `None` if it has no price.
     pub(crate) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
         let priced = self.listed_price_of_order(order)?;
-        let channel = self.sold_seats(order)?.channel;
+        let channel = self.order_book().sold_seats(order)?.channel;
         let (list, mut listed) = (&priced.price_list.list, (*priced.price).clone());
         // Forget which rules gave the discounts, so that those funded by the platform add no tax.
         listed.discounts.clear();
@@ -59,29 +60,6 @@ impl Sale {
         let unitemised = core::iter::repeat(InvoiceItem::Unitemised);
         let items = tickets.iter().map(|it| item_of(self, it)).chain(unitemised);
         itemised(list, &price, channel, items, funds, &taxes)
-    }
-
-    /// Returns the amounts that a hold's order will have once it is paid.
-    pub(crate) fn held_amounts(&self, hold: &Hold) -> Option<InvoiceAmounts> {
-        let priced = self.price_of_hold(hold.id)?;
-        let (list, mut price) = (&priced.price_list.list, (*priced.price).clone());
-        price.discounts.clear();
-        let parties = Parties { policy: self.policy(), partner: hold.partner, channel: hold.channel, referral: None };
-        let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
-        let (heads, trip) = (self.seating.primary_places(&hold.seats), self.seating.trip_of(&hold.seats));
-        let tickets = (0..=u16::MAX).zip(self.places_of(&heads)).zip(price.tickets.iter());
-        let items = tickets.map(|((place, seat_ref), paid)| InvoiceItem::Ticket {
-            place,
-            kind: Some(paid.kind),
-            section: seat_ref.section,
-            seat: seat_ref.seat,
-            last_section: self
-                .seating
-                .trip_in(seat_ref.section, trip)
-                .map_or(seat_ref.section, |_| self.seating.last_section(seat_ref.section, trip)),
-        });
-        let amounts = itemised(list, &price, hold.channel, items, price.total, &taxes)?;
-        Some(InvoiceAmounts::sum([(1, &amounts)]))
     }
 
     /// Splits the money that a return retains by tax rate. The order had the amounts `before`, and has `funds` left.
@@ -109,6 +87,33 @@ impl Sale {
             apportion(retained.fees.whole, sum_by_rate(weights(true))),
         ]
         .concat()
+    }
+}
+
+impl OrderTerms<'_> {
+    /// Returns the amounts that a hold's order will have once it is paid.
+    pub(crate) fn held_amounts(self, hold: &Hold) -> Option<InvoiceAmounts> {
+        let priced = self.book.pricing().price_of_hold(hold.id)?;
+        let (list, mut price) = (&priced.price_list.list, (*priced.price).clone());
+        price.discounts.clear();
+        let parties =
+            Parties { policy: self.calendar.policy, partner: hold.partner, channel: hold.channel, referral: None };
+        let taxes = taxes_in(&Shares::from_price(&price, list, &[], parties).posted());
+        let (heads, trip) = (self.book.seating.primary_places(&hold.seats), self.book.seating.trip_of(&hold.seats));
+        let tickets = (0..=u16::MAX).zip(self.book.seats().places_of(&heads)).zip(price.tickets.iter());
+        let items = tickets.map(|((place, seat_ref), paid)| InvoiceItem::Ticket {
+            place,
+            kind: Some(paid.kind),
+            section: seat_ref.section,
+            seat: seat_ref.seat,
+            last_section: self
+                .book
+                .seating
+                .trip_in(seat_ref.section, trip)
+                .map_or(seat_ref.section, |_| self.book.seating.last_section(seat_ref.section, trip)),
+        });
+        let amounts = itemised(list, &price, hold.channel, items, price.total, &taxes)?;
+        Some(InvoiceAmounts::sum([(1, &amounts)]))
     }
 }
 
@@ -172,7 +177,7 @@ fn itemised(
 
 /// Describes a ticket as it was bought, so that a credit note matches its invoice after a move to another hall.
 fn item_of(sale: &Sale, ticket: &Ticket) -> InvoiceItem {
-    let bought = sale.bought_place(ticket);
+    let bought = sale.order_book().bought_place(ticket);
     InvoiceItem::Ticket {
         place: ticket.number.place,
         kind: ticket.kind,
