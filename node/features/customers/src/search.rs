@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -24,6 +25,8 @@ use crate::directory::{HISTORY_MAX, summary, unavailable, unless_unavailable};
 const PAGE_SIZE: usize = 25;
 /// Merged keys share a row, so a full page may need more of them.
 const KEYS_WANTED: usize = 2 * PAGE_SIZE;
+/// Reads that wait together share the cost of waking the runtime's threads.
+const PROBED_AT_ONCE: usize = 64;
 /// The refresh before the search and the reads after it may each wait as long for a group that is down.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(8);
 /// The contacts of an address from which a row takes its details.
@@ -130,18 +133,28 @@ impl CustomerAdmin {
     /// Searches a group's events from the newest on, until it has enough keys.
     async fn find_keys(&self, query: &FindKeys, share: &Share) -> Answer<Vec<(u64, Vec<Key>)>> {
         let (client, mut all, mut found) = (self.customer_client()?, BTreeSet::new(), Vec::new());
-        for replica in share.events.iter().rev() {
-            let read = client.read_replica(&query.organiser, replica, query.selection.clone(), query.viewer);
-            let Ok(contacts) = read.await else {
-                share.skip(replica.id());
-                continue;
+        let words = client.words_of(&query.selection);
+        for replicas in share.events.rchunks(PROBED_AT_ONCE) {
+            let ruled_out = match &words {
+                Some(words) => Arc::clone(words).rule_out(replicas).await,
+                None => BTreeSet::new(),
             };
-            let keys = Vec::from_iter(contacts.into_iter().map(|it| it.key).filter(|key| all.insert(*key)));
-            if !keys.is_empty() {
-                found.push((replica.id().0, keys));
-            }
-            if all.len() > KEYS_WANTED {
-                break;
+            for replica in replicas.iter().rev() {
+                if ruled_out.contains(&replica.id()) {
+                    continue;
+                }
+                let read = client.read_replica(&query.organiser, replica, query.selection.clone(), query.viewer);
+                let Ok(contacts) = read.await else {
+                    share.skip(replica.id());
+                    continue;
+                };
+                let keys = Vec::from_iter(contacts.into_iter().map(|it| it.key).filter(|key| all.insert(*key)));
+                if !keys.is_empty() {
+                    found.push((replica.id().0, keys));
+                }
+                if all.len() > KEYS_WANTED {
+                    return Ok(found);
+                }
             }
         }
         Ok(found)

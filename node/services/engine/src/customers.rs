@@ -39,6 +39,7 @@ use onsale_map::{Indexes, Map, SaleState};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use self::queries::{EventContacts, Feed, ReadContacts};
+pub use self::reads::Words;
 use crate::invoices::{Invoices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
 use crate::outages::{is_actor_down, prove};
@@ -331,6 +332,12 @@ impl Customers {
             let contacts = self.ask_event::<Vec<Contact>>(event, NodeCall::Read { selection, viewer }).await?;
             self.identify(organiser, event, contacts)
         })
+    }
+
+    /// Prepares a search for words. Returns `None` for another selection, or without a master key.
+    pub fn words_of(&self, selection: &Selection) -> Option<Arc<Words>> {
+        let Selection::Words { text } = selection else { return None };
+        Some(Arc::new(Words::new(self.router.master_file().read().ok()?, text)))
     }
 
     /// Like `read`, from a local replica.

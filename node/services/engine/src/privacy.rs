@@ -14,5 +14,6 @@ mod stored_secret;
 pub use self::config::PrivacyConfig;
 pub use self::decryptor::Decryptor;
 pub use self::master::MasterKeys;
+pub(crate) use self::master::TagText;
 pub use self::master_file::MasterKeyFile;
 pub use self::person_search::PersonSearch;

@@ -208,8 +208,8 @@ fn select(
     let (cards, refusal) = match selection {
         CardSelection::Contacts { numbers } => (sale.cards_of(&set_of(numbers), now_ms), None),
         CardSelection::Words { text } => {
-            let words = Words::new(master?, event, &text);
-            let owners = words.matches(sale).filter_map(|number| sale.owner_of(number));
+            let words = Words::new(master?, &text);
+            let owners = words.matches(sale, event).filter_map(|number| sale.owner_of(number));
             (sale.cards_of(&owners.take(CARDS_MAX).collect(), now_ms), None)
         }
         CardSelection::Code { text } => match ticket_with_code(sale, event, &text, now_ms) {

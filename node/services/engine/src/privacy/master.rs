@@ -7,6 +7,7 @@
 //!
 //! After a rotation, the current key wraps and encrypts, while tags and derived IDs still come from the first key.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
@@ -44,6 +45,48 @@ pub(super) struct Key {
     pub secret: [u8; 32],
     pub deriving: [u8; 32],
     wrapping: Arc<LessSafeKey>,
+}
+
+/// What a tag is the hash of. It is the same in every event, so a search of many events prepares it once.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct TagText {
+    label: Cow<'static, str>,
+    normalized: String,
+    /// Bits that are set in the tag.
+    marker: Tag,
+}
+
+impl TagText {
+    pub fn new(field: Field, text: &str) -> TagText {
+        let (label, normalized): (Cow<'static, str>, String) = match field {
+            Field::Subject(partner) => (format!("subject {}", partner.0).into(), text.trim().into()),
+            Field::Name => ("name".into(), normalize::fold_text(text)),
+            Field::Mail => ("mail".into(), normalize::mail(text)),
+            Field::Phone => ("phone".into(), normalize::phone(text)),
+            Field::PhoneTail => ("phone tail".into(), normalize::phone_tail(text)),
+            Field::Address => ("address".into(), normalize::fold_text(text)),
+            Field::Document => ("document".into(), normalize::fold_text(text)),
+            Field::Word => ("word".into(), normalize::fold_text(text)),
+        };
+        TagText { label, normalized, marker: 0 }
+    }
+
+    /// Takes one of the `Terms` of a text, which are folded already.
+    pub fn of_term(term: String) -> TagText {
+        TagText { label: "word".into(), normalized: term, marker: 0 }
+    }
+
+    /// Returns a text's first words.
+    pub fn of_words(text: &str) -> Vec<TagText> {
+        // One tag is left for the last digits of the phone number.
+        normalize::words(text).take(WORDS_MAX - 1).map(|word| TagText::new(Field::Word, &word)).collect()
+    }
+
+    /// Returns what the spellings of a whole name share.
+    pub fn of_name(name: &str) -> Vec<TagText> {
+        let of_key = |key| TagText { label: "folded name".into(), normalized: key, marker: Tags::FOLDED_NAME };
+        person::keys(name).into_iter().map(of_key).collect()
+    }
 }
 
 impl Key {
@@ -209,27 +252,19 @@ impl MasterKeys {
 
     /// Returns the tag of a text, ignoring case and ASCII punctuation, or 0 if nothing else remains.
     pub fn tag(&self, event_id: SaleId, field: Field, text: &str) -> Tag {
-        let (label, normalized) = match field {
-            Field::Subject(partner) => (&*format!("subject {}", partner.0), text.trim().into()),
-            Field::Name => ("name", normalize::fold_text(text)),
-            Field::Mail => ("mail", normalize::mail(text)),
-            Field::Phone => ("phone", normalize::phone(text)),
-            Field::PhoneTail => ("phone tail", normalize::phone_tail(text)),
-            Field::Address => ("address", normalize::fold_text(text)),
-            Field::Document => ("document", normalize::fold_text(text)),
-            Field::Word => ("word", normalize::fold_text(text)),
-        };
-        if normalized.is_empty() {
+        self.tag_of(event_id, &TagText::new(field, text))
+    }
+
+    pub(crate) fn tag_of(&self, event_id: SaleId, text: &TagText) -> Tag {
+        if text.normalized.is_empty() {
             return 0;
         }
-        self.hash(event_id, label, normalized.as_bytes())
+        self.hash(event_id, &text.label, text.normalized.as_bytes()) | text.marker
     }
 
     /// Returns the tags of a text's first words.
     pub(crate) fn word_tags(&self, event_id: SaleId, text: &str) -> Vec<Tag> {
-        // One tag is left for the last digits of the phone number.
-        let words = normalize::words(text).take(WORDS_MAX - 1);
-        words.map(|word| self.tag(event_id, Field::Word, &word)).collect()
+        TagText::of_words(text).iter().map(|word| self.tag_of(event_id, word)).collect()
     }
 
     /// Returns the tags of a text in each Unicode encoding, starting with the typed one.
@@ -252,8 +287,7 @@ impl MasterKeys {
 
     /// Returns the tags that the spellings of a whole name share. Decrypt a hit and confirm it with `person::same`.
     pub fn name_tags(&self, event_id: SaleId, name: &str) -> Vec<Tag> {
-        let tag = |key: &String| self.hash(event_id, "folded name", key.as_bytes()) | Tags::FOLDED_NAME;
-        person::keys(name).iter().map(tag).collect()
+        TagText::of_name(name).iter().map(|key| self.tag_of(event_id, key)).collect()
     }
 
     pub(crate) fn term_tags(&self, event_id: SaleId, terms: &Terms) -> Terms<Tag> {

@@ -54,16 +54,6 @@ impl PersonSearch {
         self.text.contains(char::is_alphabetic) && !self.text.contains(char::is_numeric)
     }
 
-    /// Returns the tags of the whole text, as a name and as a phone number.
-    pub(crate) fn whole_tags(&self) -> Vec<Tag> {
-        self.name_tags.iter().copied().chain([self.name, self.phone]).collect()
-    }
-
-    /// Returns whether each word has a reading whose tags all occur.
-    pub(crate) fn has_terms(&self, occurs: impl Fn(&Tag) -> bool) -> bool {
-        self.term_tags.are_in_each(|tag| u64::from(occurs(tag))) != 0
-    }
-
     /// Returns the numbers of the orders that may have a matching buyer, recipient or holder, from the vault's index.
     /// Returns `None` if there are so many that a scan fills a page sooner.
     pub fn candidate_orders(&self, sale: &Sale) -> Option<BTreeSet<u32>> {
