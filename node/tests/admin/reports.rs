@@ -151,6 +151,27 @@ fn search_finds_an_order_by_any_identifier() {
 }
 
 #[test]
+fn search_skips_no_match_among_many_later_orders() {
+    let sale = SmallSale::sell();
+    let sell = |count| {
+        for _ in 0..count {
+            sale.node.order(best_hold(sale.event, 1));
+        }
+    };
+    // A search reads the terms of each full block of 64 orders once. Order 65 is at first in no such block.
+    sell(60);
+    let order = id_text(&sale.node.order(best_hold(sale.event, 1)));
+    for more in [0, 64] {
+        sell(more);
+        for (query, numbers) in [("SLIP 7", "4"), ("MÜLLER zoë", "4"), ("002", "2"), ("#64", "64"), ("nobody", "")] {
+            assert_eq!(sale.search(&[("q", query)]), numbers, "{query}");
+        }
+        assert_eq!(sale.search(&[("q", order.as_str())]), "65");
+        assert_eq!(column(&sale.node.get("/v1/reports/orders?q=cash&page_size=200"), "number").len(), 64 + more);
+    }
+}
+
+#[test]
 fn exports_have_the_same_rows_as_the_json_table() {
     let sale = SmallSale::sell();
     let event_reports =

@@ -11,6 +11,7 @@ pub mod export;
 mod facts;
 pub mod lists;
 pub mod order_search;
+pub mod order_terms;
 pub mod promo_codes;
 pub mod revenue;
 pub mod summary;

@@ -2,6 +2,7 @@
 //! reference, seat and section, such as a festival day or a time slot.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 use onsale_api::reports::Filter;
@@ -16,6 +17,8 @@ use onsale_engine::privacy::{MasterKeys, PersonSearch};
 use onsale_plan::names::SeatRange;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::{EventKey, TicketId};
+
+use crate::order_terms::OrderTerms;
 
 /// The minimum length of a ticket code.
 const CODE_LEN_MIN: usize = 20;
@@ -33,6 +36,8 @@ pub struct OrderSearch {
     sections: BTreeSet<u16>,
     /// The orders that match the text as an order number, ticket number, ticket code, imported barcode or wristband ID.
     numbers: BTreeSet<u32>,
+    /// The only orders that can match by an ID or a reference, ascending. `None` if any order has to be checked.
+    with_terms: Option<Vec<Range<u32>>>,
 }
 
 impl OrderSearch {
@@ -69,8 +74,27 @@ impl OrderSearch {
             seats: onsale_plan::names::resolve_all(map, text),
             sections: named_sections(map.sections.iter().map(|section| section.name.as_str()), text),
             numbers: tickets.map(|ticket| ticket.order).chain(number).collect(),
+            with_terms: None,
             filter,
         }
+    }
+
+    /// Lets `next_below` skip the orders that cannot match, unless the text may name seats or a common name.
+    pub fn narrowed(mut self, terms: &OrderTerms, sale: &Sale) -> OrderSearch {
+        let (text, knows_people) = (self.filter.words.trim(), self.person.is_none() || self.with_person.is_some());
+        if !text.is_empty() && knows_people && self.seats.is_empty() && self.sections.is_empty() {
+            self.with_terms = Some(terms.candidates(sale, self.id, text));
+        }
+        self
+    }
+
+    /// Returns the highest number below this one of an order that may match.
+    pub fn next_below(&self, below: u32) -> Option<u32> {
+        let Some(ranges) = &self.with_terms else { return below.checked_sub(1) };
+        let range = ranges[..ranges.partition_point(|it| it.start < below)].last();
+        let sets = self.with_person.iter().chain([&self.numbers]);
+        let listed = sets.filter_map(|set| set.range(..below).next_back().copied());
+        listed.chain(range.map(|it| it.end.min(below) - 1)).max()
     }
 
     /// Returns whether the search has to decrypt names, which makes each order much slower to check.

@@ -23,6 +23,7 @@ use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::archive::order_filter::OrderQuery;
 use onsale_engine::query::{Freshness, Query, Share, SortedPage, wire};
 use onsale_reports::order_search::{self, OrderSearch};
+use onsale_reports::order_terms::{BLOCK_SIZE, OrderTerms};
 use serde::{Deserialize, Serialize};
 
 use crate::BoxOfficeAdmin;
@@ -220,22 +221,22 @@ impl BoxOfficeAdmin {
             let (search, wanted) = (Arc::clone(&search), query.limit.saturating_sub(found.page.rows.len()));
             // Scan one page backwards. The page is bounded, because the read blocks the sale's actor.
             let page = self.node.read(replica, move |sale, _| {
-                let (mut numbers, mut below) = (Vec::new(), from);
+                let (mut numbers, mut below, mut scanned) = (Vec::new(), from, 0);
                 let page_size = if search.decrypts(sale) { DECRYPTED_PER_READ } else { SCANNED_PER_READ };
                 let is_hidden = |number: u32| {
                     scope.is_some_and(|scope| sale.nth_order(number).is_some_and(|id| scope.hides_lease(sale, id)))
                 };
-                while below > from.saturating_sub(page_size) && numbers.len() < wanted {
-                    below -= 1;
-                    if search.matches(sale, below) && !is_hidden(below) {
-                        numbers.push(below);
-                    }
+                while below > 0 && scanned < page_size && numbers.len() < wanted {
+                    let next = search.next_below(below);
+                    numbers.extend(next.filter(|number| search.matches(sale, *number) && !is_hidden(*number)));
+                    below = next.unwrap_or(0);
+                    scanned += 1;
                 }
-                (numbers, below)
+                (numbers, below, scanned)
             });
-            let (numbers, below) = page.await?;
+            let (numbers, below, scanned) = page.await?;
             found.page.rows.extend(numbers.into_iter().map(|number| (Position::new(replica.id(), number + 1), ())));
-            found.scanned += from - below;
+            found.scanned += scanned;
             from = below;
             if found.is_complete(query) {
                 break;
@@ -272,7 +273,15 @@ impl BoxOfficeAdmin {
             self.node.event_master_key(&replica).await?
         };
         let map = Arc::clone(&event.map);
-        let prepare = move |sale: &Sale, now_ms| OrderSearch::new(filter, event_id, &map, master, sale, now_ms);
+        // An archived event would be loaded once more for its terms, which costs more than a scan.
+        let terms = if criteria.filter.has_words() && event.orders >= BLOCK_SIZE && !replica.is_archived() {
+            self.node.summary(&replica, OrderTerms::default()).await?
+        } else {
+            Arc::default()
+        };
+        let prepare = move |sale: &Sale, now_ms| {
+            OrderSearch::new(filter, event_id, &map, master, sale, now_ms).narrowed(&terms, sale)
+        };
         Ok(Some((Arc::new(self.node.read(&replica, prepare).await?), event.orders)))
     }
 }
