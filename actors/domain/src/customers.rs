@@ -45,7 +45,10 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::stored::Stored;
 use onsale_core::violation::InvariantReporter;
-pub use queries::{Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup};
+pub use queries::{
+    Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetGrouping, GetMirrors, Grouping,
+    Lookup,
+};
 pub use recipients::{FindContacts, KeyRange};
 use slots::Slot;
 pub use terms::{BuyerTerms, DatedTier, TicketTerms};

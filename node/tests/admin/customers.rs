@@ -78,6 +78,25 @@ fn customer_keeps_one_id_through_merge_and_correction_until_erased() {
 }
 
 #[test]
+fn returning_buyers_follow_each_sale_and_each_new_event() {
+    let node = TestNode::start();
+    let buy = |event: u64, name: &str| {
+        sell_as(&node, node.local.operator_key(), event, &format!("{name}@buyer.example"));
+        let report = node.get("/v1/reports/returning-buyers?names=true");
+        Value::from_iter(report["rows"].as_array().unwrap().iter().map(|row| json!([row[5], row[1], row[2]])))
+    };
+    let (zoe, ada) = ("zoe@buyer.example", "ada@buyer.example");
+    let [first, second] = [OPERA; 2].map(|it| open_event(&node, it));
+    for name in ["zoe", "ada", "zoe"] {
+        assert_eq!(buy(first, name), json!([]));
+    }
+    assert_eq!(buy(second, "ada"), json!([[ada, 2, 2]]));
+    assert_eq!(buy(second, "zoe"), json!([[zoe, 2, 3], [ada, 2, 2]]));
+    assert_eq!(buy(second, "tom"), json!([[zoe, 2, 3], [ada, 2, 2]]));
+    assert_eq!(buy(open_event(&node, OPERA), "ada"), json!([[ada, 3, 3], [zoe, 2, 3]]));
+}
+
+#[test]
 fn agents_and_other_organisers_see_only_their_own_and_reads_are_audited() {
     let mut node = TestNode::start();
     let (_, agent) =

@@ -2,9 +2,11 @@
 //! *mirrors*) is up to date.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use onsale_core::ids::SaleId;
 use onsale_core::{stored, stored_empty};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::tags::Segment;
 use super::{CustomerId, Key, Mirror};
@@ -103,6 +105,37 @@ impl Query for GetCustomerIds {
         let customers = &organiser.customers;
         let contacts = self.numbers.iter().flat_map(|number| customers.contacts_in(self.event, *number..=*number));
         contacts.filter_map(|(number, key)| Some((number, customers.owner(key)?))).collect()
+    }
+}
+
+/// Identifies which keys belong to which customers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Grouping {
+    last_id: CustomerId,
+    checksum: u64,
+}
+
+/// Returns the present grouping, and whether it differs from an `earlier` one only by new customers.
+pub struct GetGrouping {
+    pub earlier: Grouping,
+}
+
+stored!(Grouping: last_id checksum);
+stored!(GetGrouping: earlier);
+
+impl Query for GetGrouping {
+    type Output = (Grouping, bool);
+
+    fn run(&self, organiser: &Organiser) -> Self::Output {
+        let customers = &organiser.customers;
+        let sum = |ids: RangeInclusive<CustomerId>| {
+            customers.keys.of_customers(ids).fold(0, |sum: u64, ((id, is_merged), key)| {
+                sum ^ xxh3_64_with_seed(&key.to_le_bytes(), id.rotate_left(1) ^ u64::from(is_merged))
+            })
+        };
+        let of_earlier = sum(0..=self.earlier.last_id);
+        let checksum = of_earlier ^ sum(self.earlier.last_id.saturating_add(1)..=CustomerId::MAX);
+        (Grouping { last_id: customers.last_id, checksum }, of_earlier == self.earlier.checksum)
     }
 }
 

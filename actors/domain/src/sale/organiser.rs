@@ -118,6 +118,7 @@ queries! {
     52 customers::GetMirrors,
     53 customers::GetChecksums,
     380 customers::FindEvents,
+    387 customers::GetGrouping,
     305 customers::consents::GetConsents,
     306 customers::consents::ListSubscribers,
     307 customers::tags::ListTags,

@@ -9,7 +9,9 @@ use onsale_core::outcome::Outcome;
 use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::command::{Request, Service};
-use onsale_domain::customers::{Correction, FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
+use onsale_domain::customers::{
+    Correction, FindCustomers, FindEvents, GetChecksums, GetGrouping, Grouping, Key, Lookup, updates,
+};
 use onsale_domain::sale::organiser::{Organiser, Query as _};
 
 use crate::policy::shop::{START_MS, Shop};
@@ -154,4 +156,25 @@ fn events_of_a_key_come_with_a_checksum_that_reveals_lag() {
     host.feed(&shop.sale);
     assert_eq!(find(&host, 7, &[SaleId(2)]), (checksum, 1));
     assert_eq!(find(&host, 9, &[SaleId(1)]), (0, 0));
+}
+
+#[test]
+fn grouping_ignores_new_customers_and_reveals_a_merge_or_a_separation() {
+    let (mut shop, mut host, mut earlier) = (Shop::new(""), Host::new(), Grouping::default());
+    let mut is_same = |host: &Host| {
+        let (now, is_same) = GetGrouping { earlier }.run(host.state());
+        earlier = now;
+        is_same
+    };
+    for key in [9, 9, 2] {
+        buy(&mut shop, key);
+        host.feed(&shop.sale);
+        assert!(is_same(&host));
+    }
+    let all = host.feed(&shop.sale);
+    let (customer, duplicate) = (all[0].0, all[1].0);
+    for command in [Service::MergeCustomers { customer, duplicate }, Service::SeparateCustomer { customer }] {
+        assert!(host.accepts(command));
+        assert_eq!([is_same(&host), is_same(&host)], [false, true]);
+    }
 }

@@ -1,8 +1,8 @@
 //! The report of returning buyers. It counts an order by its customer or, without one, by the partner's buyer key.
 //!
-//! The ranking is kept, and used again until the purchases of an event or the customers of an organiser have changed.
+//! The ranking is kept, and new purchases are added to it. It is made again when an earlier purchase or customer has
+//! changed.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,14 +17,17 @@ use onsale_api::table::{Cell, Column, Kind, Row, Table};
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
 use onsale_core::ids::{IdempotencyKey, SaleId};
-use onsale_domain::customers::{GetCustomerIds, Selection};
+use onsale_domain::Sale;
+use onsale_domain::customers::{GetCustomerIds, GetGrouping, Grouping, Selection};
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_engine::customers::Customers;
 use onsale_engine::query::{Freshness, Query, Share};
 use onsale_reports::buyers::{
-    COLUMNS, CustomerContact, EventPurchases, Purchase, ReturningBuyer, ReturningBuyers, Stamp,
+    ADDITIONS_MAX, COLUMNS, CustomerContact, EventPurchases, Purchase, RankedBuyers, ReturningBuyer, ReturningBuyers,
+    Stamp,
 };
 use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
 
 use crate::CustomerAdmin;
 use crate::directory::{public_id, unavailable};
@@ -33,28 +36,21 @@ const PAGE_SIZE: usize = 500;
 /// The number of events whose purchases are in memory together.
 const EVENTS_AT_ONCE: usize = 32;
 /// An organiser that answers later only prevents the ranking from being kept.
-const DIGEST_TIMEOUT: Duration = Duration::from_secs(1);
+const GROUPING_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
     routes.add(CustomerAdmin::list_returning_buyers);
     routes.add_query(CustomerAdmin::stamps_in_group);
     routes.add_query(CustomerAdmin::purchases_in_group);
-    routes.add_query(CustomerAdmin::organiser_digest);
+    routes.add_query(CustomerAdmin::additions_in_group);
 }
 
 #[derive(Serialize, Deserialize)]
 struct GetStamps {}
 
-#[derive(Serialize, Deserialize)]
-struct EventStamp {
-    event_id: u64,
-    stamp: Stamp,
-    has_contacts: bool,
-}
-
 impl Query for GetStamps {
     const NAME: &'static str = "customers.purchase_stamps";
-    type Part = Vec<EventStamp>;
+    type Part = Vec<(u64, Stamp)>;
 
     fn freshness(&self) -> Freshness {
         Freshness::PreferLatest
@@ -74,38 +70,61 @@ impl Query for ListPurchases {
     }
 }
 
-/// Returns the digest of an organiser's actor, which changes with each of its commands.
+/// Returns the purchases that each event has gained from one stamp to another.
 #[derive(Serialize, Deserialize)]
-struct GetDigest {}
+struct ListAdditions {
+    stamps: BTreeMap<u64, (Stamp, Stamp)>,
+}
 
-impl Query for GetDigest {
-    const NAME: &'static str = "customers.organiser_digest";
-    type Part = u64;
+impl Query for ListAdditions {
+    const NAME: &'static str = "customers.added_purchases";
+    /// Leaves out an event whose earlier purchases may have changed.
+    type Part = Vec<(u64, Vec<Purchase>)>;
 
     fn freshness(&self) -> Freshness {
-        Freshness::Latest
+        Freshness::PreferLatest
     }
 }
 
 /// Everything that a ranking depends on.
-#[derive(PartialEq)]
 struct Basis {
     /// Derives the pseudonyms.
     secret: [u8; 32],
     /// Each event's organiser and stamp.
     events: BTreeMap<SaleId, (String, Stamp)>,
-    /// The digest of each organiser that has customers in them. `None` if it is not known.
-    organisers: BTreeMap<String, Option<u64>>,
+    /// The customers of each organiser that has any in them. `None` if they are not known.
+    organisers: BTreeMap<String, Option<Grouping>>,
     /// The organisers whose customers could not be brought up to date.
     lagging: BTreeSet<String>,
+    /// Whether the customers of the kept ranking are known to be unchanged.
+    has_same_customers: bool,
 }
 
 struct Ranking {
     basis: Basis,
-    buyers: Vec<ReturningBuyer>,
-    /// The sums over all buyers.
-    orders: u64,
-    tickets: u64,
+    ranked: RankedBuyers,
+}
+
+impl Basis {
+    /// Returns the stamps of the events that have changed. Returns `None` unless they have only gained a few purchases.
+    fn additions_since(&self, kept: &Basis) -> Option<ListAdditions> {
+        let is_still_there = |(event, (organiser, _)): (&SaleId, &(String, Stamp))| {
+            self.events.get(event).is_some_and(|(owner, _)| owner == organiser)
+        };
+        if !self.has_same_customers || self.secret != kept.secret || !kept.events.iter().all(is_still_there) {
+            return None;
+        }
+        let (mut stamps, mut total) = (BTreeMap::new(), 0_u32);
+        for (event, (_, stamp)) in &self.events {
+            let earlier = kept.events.get(event).map(|(_, it)| *it).unwrap_or_default();
+            let count = stamp.additions_since(earlier)?;
+            if count > 0 {
+                stamps.insert(event.0, (earlier, *stamp));
+                total = total.saturating_add(count);
+            }
+        }
+        (total <= ADDITIONS_MAX).then_some(ListAdditions { stamps })
+    }
 }
 
 impl CustomerAdmin {
@@ -122,6 +141,7 @@ impl CustomerAdmin {
         let mut header = self.node.report_header("returning-buyers", None);
         let (ranking, events_missing) = self.ranking(caller).await?;
         header.events_elsewhere = events_missing;
+        let ranking = &ranking.ranked;
         let (wanted, count) = (page.range(), ranking.buyers.len());
         let buyers = &ranking.buyers[wanted.start.min(count)..wanted.end.min(count)];
         let (mut columns, mut rows) = (COLUMNS.to_vec(), Vec::from_iter(buyers.iter().map(ReturningBuyer::row)));
@@ -140,50 +160,81 @@ impl CustomerAdmin {
 
     /// Returns the ranking over the caller's events, and the number of events that it leaves out.
     async fn ranking(&self, caller: &Caller) -> Answer<(Arc<Ranking>, usize)> {
-        let (basis, unavailable_events) = self.ranking_basis(caller).await?;
         let scope = SaleId::of_organiser(caller.organiser.as_deref().unwrap_or_default());
-        if let Some(kept) = self.node.summaries.get::<Ranking>(scope).filter(|it| it.basis == basis) {
-            return Ok((kept, unavailable_events));
+        let kept = self.node.summaries.get::<Ranking>(scope);
+        let (basis, unavailable_events) = self.ranking_basis(caller, kept.as_ref().map(|it| &it.basis)).await?;
+        if let Some(kept) = kept
+            && let Some(additions) = basis.additions_since(&kept.basis)
+        {
+            if additions.stamps.is_empty() {
+                return Ok((kept, unavailable_events));
+            }
+            let extended = self.extend_ranking(kept, &basis, additions).await;
+            if let Some(ranked) = extended {
+                let ranking = Arc::new(Ranking { basis, ranked });
+                self.keep_ranking(scope, &ranking);
+                return Ok((ranking, unavailable_events));
+            }
         }
         let (mut buyers, mut events_missing) = (ReturningBuyers::default(), 0);
         let mut is_as_stamped = basis.organisers.values().all(Option::is_some);
-        // The newest event comes first, so that a customer's name is taken from their latest contact.
-        let events = Vec::from_iter(basis.events.keys().rev().copied());
+        let events = Vec::from_iter(basis.events.keys().copied());
         for chunk in events.chunks(EVENTS_AT_ONCE) {
             let gathered = self.node.queries().ask(ListPurchases {}, chunk.to_vec()).await?;
             events_missing += gathered.missing.events.len();
-            let mut found = Vec::from_iter(gathered.parts.into_iter().flatten());
-            found.sort_by_key(|(event_id, ..)| Reverse(*event_id));
+            let found = Vec::from_iter(gathered.parts.into_iter().flatten());
             for (event_id, stamp, purchases) in found {
                 let event = SaleId(event_id);
                 let Some((organiser, expected)) = basis.events.get(&event) else { continue };
-                is_as_stamped &= stamp == *expected;
+                // What was sold since the stamp is left for the next extension.
+                let stamped = expected.purchases_among(&purchases, stamp);
+                is_as_stamped &= stamped.is_some();
+                let purchases = stamped.unwrap_or(&purchases);
                 let is_lagging = basis.lagging.contains(organiser);
-                let Some(contacts) = self.customer_contacts(organiser, event, &purchases, is_lagging).await else {
+                let Some(contacts) = self.customer_contacts(organiser, event, purchases, is_lagging).await else {
                     events_missing += 1;
                     continue;
                 };
-                for purchase in &purchases {
+                for purchase in purchases {
                     buyers.add(event, purchase, purchase.contact.and_then(|number| contacts.get(&number).copied()));
                 }
             }
         }
-        let ranking = blocking(move || {
-            let buyers = buyers.ranked(&basis.secret);
-            let orders = buyers.iter().map(|it| u64::from(it.totals.orders)).sum();
-            let tickets = buyers.iter().map(|it| u64::from(it.totals.tickets)).sum();
-            Arc::new(Ranking { basis, buyers, orders, tickets })
-        });
-        let ranking = ranking.await?;
+        let ranking = blocking(move || Arc::new(Ranking { ranked: buyers.ranked(&basis.secret), basis })).await?;
         if is_as_stamped && events_missing == 0 {
-            let size_bytes = (ranking.buyers.len() + events.len()) * size_of::<ReturningBuyer>();
-            self.node.summaries.put(scope, Arc::clone(&ranking), size_bytes);
+            self.keep_ranking(scope, &ranking);
         }
         Ok((ranking, unavailable_events + events_missing))
     }
 
+    fn keep_ranking(&self, scope: SaleId, ranking: &Arc<Ranking>) {
+        let events_bytes = ranking.basis.events.len() * size_of::<(SaleId, String, Stamp)>();
+        self.node.summaries.put(scope, Arc::clone(ranking), ranking.ranked.size_bytes() + events_bytes);
+    }
+
+    /// Returns `None` if the ranking has to be made again.
+    async fn extend_ranking(&self, kept: Arc<Ranking>, basis: &Basis, query: ListAdditions) -> Option<RankedBuyers> {
+        let events = Vec::from_iter(query.stamps.keys().copied().map(SaleId));
+        let (count, mut added) = (events.len(), ReturningBuyers::default());
+        let gathered = self.node.queries().ask(query, events).await.ok()?;
+        let found = Vec::from_iter(gathered.parts.into_iter().flatten());
+        if found.len() < count {
+            return None;
+        }
+        for (event_id, purchases) in found {
+            let event = SaleId(event_id);
+            let (organiser, _) = basis.events.get(&event)?;
+            let is_lagging = basis.lagging.contains(organiser);
+            let contacts = self.customer_contacts(organiser, event, &purchases, is_lagging).await?;
+            for purchase in &purchases {
+                added.add(event, purchase, purchase.contact.and_then(|number| contacts.get(&number).copied()));
+            }
+        }
+        blocking(move || kept.ranked.extended(added, &kept.basis.secret)).await.ok()?
+    }
+
     /// Also brings the organisers' customers up to date, and counts the events that cannot be read.
-    async fn ranking_basis(&self, caller: &Caller) -> Answer<(Basis, usize)> {
+    async fn ranking_basis(&self, caller: &Caller, kept: Option<&Basis>) -> Answer<(Basis, usize)> {
         // The secret belongs to no event or request (hence the zeros), so all nodes compute the same pseudonyms.
         let secret = self.node.seed(SaleId(0), IdempotencyKey::NONE).await?.0;
         let visible = self.node.events_visible_to(caller);
@@ -191,25 +242,30 @@ impl CustomerAdmin {
         let ids = Vec::from_iter(owners.keys().copied());
         let gathered = self.node.queries().ask(GetStamps {}, ids).await?;
         let (mut events, mut organisers) = (BTreeMap::new(), BTreeMap::new());
-        for EventStamp { event_id, stamp, has_contacts } in gathered.parts.into_iter().flatten() {
+        for (event_id, stamp) in gathered.parts.into_iter().flatten() {
             let Some(organiser) = owners.remove(&SaleId(event_id)) else { continue };
-            if has_contacts {
+            if stamp.has_contacts() {
                 organisers.insert(organiser.clone(), None);
             }
             events.insert(SaleId(event_id), (organiser, stamp));
         }
-        let mut lagging = BTreeSet::new();
+        let (mut lagging, mut unchanged) = (BTreeSet::new(), 0);
         if let Some(client) = Customers::of(&**self.node.router()) {
-            for (organiser, digest) in &mut organisers {
+            for (organiser, grouping) in &mut organisers {
                 if client.refresh(organiser).await.is_ok() {
-                    let queries = self.node.queries().within(DIGEST_TIMEOUT);
-                    *digest = queries.ask_one(GetDigest {}, SaleId::of_organiser(organiser)).await.ok();
+                    let earlier = kept.and_then(|it| *it.organisers.get(organiser)?).unwrap_or_default();
+                    let query = GetGrouping { earlier };
+                    if let Ok(Ok((now, is_same))) = timeout(GROUPING_TIMEOUT, client.query(organiser, &query)).await {
+                        *grouping = Some(now);
+                        unchanged += usize::from(is_same);
+                    }
                 } else {
                     lagging.insert(organiser.clone());
                 }
             }
         }
-        Ok((Basis { secret, events, organisers, lagging }, gathered.missing.events.len()))
+        let has_same_customers = unchanged == organisers.len();
+        Ok((Basis { secret, events, organisers, lagging, has_same_customers }, gathered.missing.events.len()))
     }
 
     /// Asks the organiser for the customer of each contact. The report needs no leader, but returns `None` if the
@@ -234,32 +290,38 @@ impl CustomerAdmin {
         (!is_lagging || contacts.len() == numbers.len()).then_some(contacts)
     }
 
-    async fn stamps_in_group(&self, _: &GetStamps, share: &Share) -> Answer<Vec<EventStamp>> {
-        let stamp =
-            |event_id, it: &EventPurchases| EventStamp { event_id, stamp: it.stamp, has_contacts: it.has_contacts };
-        self.read_purchases(share, stamp).await
-    }
-
-    async fn purchases_in_group(&self, _: &ListPurchases, share: &Share) -> Answer<Vec<(u64, Stamp, Vec<Purchase>)>> {
-        self.read_purchases(share, |event_id, it| (event_id, it.stamp, it.purchases.to_vec())).await
-    }
-
-    /// Reads the summary of each event. A frozen event is reported as missing.
-    async fn read_purchases<T: Send>(&self, share: &Share, read: fn(u64, &EventPurchases) -> T) -> Answer<Vec<T>> {
+    async fn stamps_in_group(&self, _: &GetStamps, share: &Share) -> Answer<Vec<(u64, Stamp)>> {
         let mut all = Vec::new();
         for replica in &share.events {
-            match self.node.lasting_summary(replica, EventPurchases::default()).await {
-                Ok(summary) => all.push(read(replica.id().0, &summary)),
-                Err(Refusal::Problem(problem)) if problem.is(Reason::SaleFrozen) => share.skip(replica.id()),
-                Err(refusal) => return Err(refusal),
-            }
+            // An archived event is loaded once, for both its stamp and its purchases.
+            let stamp = if replica.is_archived() {
+                self.node.lasting_summary(replica, EventPurchases::default()).await.map(|it| it.stamp)
+            } else {
+                self.node.summary(replica, Stamp::default()).await.map(|it| *it)
+            };
+            all.extend(unless_frozen(share, replica.id(), stamp)?.map(|it| (replica.id().0, it)));
         }
         Ok(all)
     }
 
-    async fn organiser_digest(&self, _: &GetDigest, share: &Share) -> Answer<u64> {
-        let summary = share.events[0].summary().await;
-        Ok(summary.map_err(|failure| self.node.read_failed(failure))?.digest)
+    async fn purchases_in_group(&self, _: &ListPurchases, share: &Share) -> Answer<Vec<(u64, Stamp, Vec<Purchase>)>> {
+        let mut all = Vec::new();
+        for replica in &share.events {
+            let summary = self.node.lasting_summary(replica, EventPurchases::default()).await;
+            let summary = unless_frozen(share, replica.id(), summary)?;
+            all.extend(summary.map(|it| (replica.id().0, it.stamp, it.purchases.to_vec())));
+        }
+        Ok(all)
+    }
+
+    async fn additions_in_group(&self, query: &ListAdditions, share: &Share) -> Answer<Vec<(u64, Vec<Purchase>)>> {
+        let mut all = Vec::new();
+        for replica in &share.events {
+            let Some(&(earlier, stamp)) = query.stamps.get(&replica.id().0) else { continue };
+            let added = replica.peek(move |sale: &Sale| stamp.purchases_since(earlier, sale)).await;
+            all.extend(added.ok().flatten().map(|purchases| (replica.id().0, purchases)));
+        }
+        Ok(all)
     }
 
     /// Appends each customer's name, addresses and ID to their row. Returns the number of events whose names are left
@@ -290,5 +352,16 @@ impl CustomerAdmin {
             }
         }
         Ok(unaudited.len())
+    }
+}
+
+/// Reports a frozen event as missing.
+fn unless_frozen<T>(share: &Share, event: SaleId, read: Answer<T>) -> Answer<Option<T>> {
+    match read {
+        Err(Refusal::Problem(problem)) if problem.is(Reason::SaleFrozen) => {
+            share.skip(event);
+            Ok(None)
+        }
+        other => other.map(Some),
     }
 }
