@@ -158,16 +158,16 @@ fn search_skips_no_match_among_many_later_orders() {
             sale.node.order(best_hold(sale.event, 1));
         }
     };
-    // A search reads the terms of each full block of 64 orders once. Order 65 is at first in no such block.
-    sell(60);
+    // A search reads the terms of each full block of 64 orders once. The first block fills between two rounds.
+    sell(58);
     let order = id_text(&sale.node.order(best_hold(sale.event, 1)));
-    for more in [0, 64] {
+    for more in [0, 7] {
         sell(more);
-        for (query, numbers) in [("SLIP 7", "4"), ("MÜLLER zoë", "4"), ("002", "2"), ("#64", "64"), ("nobody", "")] {
+        for (query, numbers) in [("SLIP 7", "4"), ("MÜLLER zoë", "4"), ("002", "2"), ("#62", "62"), ("nobody", "")] {
             assert_eq!(sale.search(&[("q", query)]), numbers, "{query}");
         }
-        assert_eq!(sale.search(&[("q", order.as_str())]), "65");
-        assert_eq!(column(&sale.node.get("/v1/reports/orders?q=cash&page_size=200"), "number").len(), 64 + more);
+        assert_eq!(sale.search(&[("q", order.as_str())]), "63");
+        assert_eq!(column(&sale.node.get("/v1/reports/orders?q=cash&page_size=200"), "number").len(), 62 + more);
     }
 }
 
