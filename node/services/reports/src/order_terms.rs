@@ -1,7 +1,8 @@
 //! Tells a search which of an event's orders may have a given ID, buyer key or reference, so that it skips the others.
 //!
 //! An order gets these *terms* when it is placed. Each full block of orders with consecutive numbers is therefore read
-//! once, and only the hashes of its terms are kept.
+//! once, and only the hashes of its terms are kept. The exception is an order from an exchange of dates: a repeated
+//! request succeeds and may replace its reference, so its block is never skipped.
 
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::ops::Range;
@@ -12,6 +13,8 @@ use onsale_domain::Sale;
 use crate::summary::Summary;
 
 pub const BLOCK_SIZE: u32 = 64;
+/// Stands for any term. Every search looks for it.
+const ANY_TERM: u32 = 0;
 
 #[derive(Clone, Default)]
 pub struct OrderTerms {
@@ -43,6 +46,9 @@ fn read_block(sale: &Sale, block: u32) -> Arc<[u32]> {
         hashes.extend([order.id.0, order.hold.0, order.buyer.0].map(hash));
         hashes.push(reference_hash(order.payment.as_bytes()));
         hashes.extend(sale.order_references(order.id).map(|it| reference_hash(it.as_bytes())));
+        if sale.purchase_id(order.id).is_some() || sale.payment(order.id).is_some_and(|it| it.is_for_exchange()) {
+            hashes.push(ANY_TERM);
+        }
     }
     hashes.sort_unstable();
     hashes.dedup();
@@ -53,7 +59,7 @@ impl OrderTerms {
     /// Returns the numbers of the orders that may have the ID or the reference. The last range has all unread orders.
     pub(crate) fn candidates(&self, sale: &Sale, id: Option<u128>, reference: &str) -> Vec<Range<u32>> {
         let blocks: &[Arc<[u32]>] = if self.epoch == sale.feed_end().epoch { &self.blocks } else { &[] };
-        let wanted = Vec::from_iter(id.map(hash).into_iter().chain([reference_hash(reference.as_bytes())]));
+        let wanted = Vec::from_iter(id.map(hash).into_iter().chain([reference_hash(reference.as_bytes()), ANY_TERM]));
         let found = (0..).zip(blocks).filter(|(_, hashes)| wanted.iter().any(|it| hashes.binary_search(it).is_ok()));
         let mut ranges = Vec::from_iter(found.map(|(block, _)| numbers_in(block)));
         ranges.push(blocks.len() as u32 * BLOCK_SIZE..u32::MAX);
