@@ -46,7 +46,7 @@ mod schedule;
 mod shared_codes;
 mod shop;
 mod slow_payments;
-mod test_event;
+pub mod test_event;
 mod test_mode;
 mod vault;
 mod waitlist;

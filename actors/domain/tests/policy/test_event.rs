@@ -122,6 +122,10 @@ impl TestEvent {
         self.apply(Service::for_policy(Arc::new(policy), options))
     }
 
+    pub fn section_names(&self) -> &[String] {
+        &self.context.sections
+    }
+
     pub fn section(&self, name: &str) -> u16 {
         let at = self.context.sections.iter().position(|it| it == name);
         at.unwrap_or_else(|| panic!("{name} is not in {:?}", self.context.sections)) as u16
