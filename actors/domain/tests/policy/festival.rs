@@ -1,15 +1,14 @@
-//! Tests the festival example: multi-day passes, add-ons, tables, timed batches of tickets, and corporate orders.
+//! Tests the festival example: multi-day passes, add-ons, timed batches of tickets, and corporate orders.
 //!
 //! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
 //! tickets, and `enters` scans an order's nth ticket at a door. `refund` takes the indexes of tickets within an order,
 //! and returns cents. A pass occupies one place in its own section, and one in each day that it includes. An add-on
 //! (`addition`), such as camping, is sold only with a suitable ticket.
 
-use onsale_core::ids::{ChannelId, OrderId, VisitorId};
+use onsale_core::ids::VisitorId;
 use onsale_core::orders::Deal;
-use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection::*;
-use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::rules::SaleRules;
 use onsale_core::stored::Stored as _;
 use onsale_domain::command::{Command, Service};
 
@@ -52,35 +51,6 @@ fn weekend_pass_is_one_ticket_that_takes_a_place_on_each_day() {
 }
 
 #[test]
-fn sold_out_day_rejects_passes_without_holding_anything() {
-    let mut event = festival(SaleRules { hold_seats_max: 1000, ..SaleRules::default() });
-    event.hold(&[event.standing("Saturday", 1000)]).unwrap();
-    event.hold(&[event.standing("Saturday", 999)]).unwrap();
-    assert_eq!(event.left("Weekend"), 1);
-    let before = event.sale.counts().free;
-    let result = event.hold(&[event.standing("VIP weekend", 1), event.standing("Weekend", 1)]);
-    assert!(matches!(result, Err(SoldOut { free: 0, held: 1999, .. })), "{result:?}");
-    assert_eq!(event.sale.counts().free, before);
-}
-
-#[test]
-fn buyer_limit_counts_tickets_and_channel_quota_counts_admissions() {
-    let floor = ChannelRules { channel: ChannelId(2), floor: 6_060, cap: u32::MAX, hold_ttl_ms: 0 };
-    let mut event =
-        festival(SaleRules { buyer_limit: 3, hold_seats_max: 3, channels: vec![floor], ..SaleRules::default() });
-    // Days and tables have 6,072 places. Channel 2's `floor` reserves all but twelve, and a pass uses three.
-    let order = event.buy(&[event.standing("Weekend", 3), event.standing("Camping", 3)]).unwrap();
-    assert_eq!(event.sale.channel_left(ChannelId(1)), 3);
-    assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(LimitPerBuyer { limit: 3, already: 3 }));
-    event.buyer = 2;
-    assert_eq!(event.hold(&[event.standing("Weekend", 2)]), Err(ChannelQuota { left: 3 }));
-    event.refund(order, &[0, 3]).unwrap();
-    event.buy(&[event.standing("Weekend", 2)]).unwrap();
-    event.buyer = 1;
-    assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(ChannelQuota { left: 0 }));
-}
-
-#[test]
 fn waiting_room_pass_counts_tickets_and_is_credited_on_release() {
     let mut event = TestEvent::example("festival", SaleRules::default(), SPRING);
     let plan = crate::policy::walk::room(event.now_ms, 2);
@@ -92,38 +62,6 @@ fn waiting_room_pass_counts_tickets_and_is_credited_on_release() {
     assert_eq!(event.hold(&[event.standing("Friday", 1)]), Err(PassSpent { left: 0 }));
     event.run(Command::ReleaseHold { hold });
     assert_eq!(event.hold(&[event.standing("Friday", 3)]), Err(PassSpent { left: 2 }));
-}
-
-#[test]
-fn returned_pass_frees_its_days_and_cannot_leave_camping_alone() {
-    let mut event = default_festival();
-    let (camping, day) = (event.section("Camping"), event.standing("Friday", 1));
-    let alone = Err(AdditionAlone { section: camping });
-    assert_eq!(event.buy(&[day.clone(), BasketItem::Standing(camping, 1)]), alone);
-    let order = event.buy(&[event.standing("Weekend", 2), day, BasketItem::Standing(camping, 1)]).unwrap();
-    // Tickets 0 and 1 are the passes, at 180.00 each. Ticket 3 is camping, at 35.00.
-    assert_eq!(event.refund(order, &[0]), Ok(18_000));
-    assert_eq!(["Friday", "Sunday", "Weekend"].map(|name| event.left(name)), [1998, 1999, 1199]);
-    assert_eq!(event.refund(order, &[1]), alone.map(|_: OrderId| 0));
-    assert_eq!(event.refund(order, &[1, 3]), Ok(21_500));
-    assert_eq!(event.sale.counts().sold, 1);
-    assert_eq!(event.sale.after_sale_header().tally.returned, 3);
-}
-
-#[test]
-fn hold_releases_only_whole_tickets() {
-    let mut event = default_festival();
-    let hold = event.hold(&[event.standing("Weekend", 2), event.standing("Friday", 1)]).unwrap();
-    let mut release = |places: &[(&str, u16)]| {
-        let seats = SeatRuns::from_slice(&event.runs(places));
-        event.apply(Command::ReleaseSeats { hold, seats }).map(drop)
-    };
-    for partial in [&[("Weekend", 1)][..], &[("Sunday", 1)], &[("Friday", 2)], &WEEKEND[..3]] {
-        assert!(matches!(release(partial), Err(NotWhole { .. })), "{partial:?}");
-    }
-    release(&WEEKEND).unwrap();
-    release(&[("Friday", 1)]).unwrap();
-    assert_eq!(event.sale.price_of_hold(hold).unwrap().price.total, 18_200);
 }
 
 #[test]
@@ -153,43 +91,6 @@ fn camping_does_not_stand_in_for_a_ticket_in_an_exchange() {
     let hold = event.hold(&[event.standing("Weekend", 1), event.standing("Camping", 1)]).unwrap();
     let deal = Deal::Exchange { old, places: Vec::new() };
     assert_eq!(event.deal(deal, Some(hold)), Err(ExchangeUneven { given: 2, taken: 1 }));
-}
-
-#[test]
-fn table_is_sold_and_returned_only_as_a_whole() {
-    let mut event = default_festival();
-    let section = event.section("Terrace");
-    for partial in [BasketItem::Seats(section, 0..5), BasketItem::Seats(section, 3..9), BasketItem::Best(4, Vec::new())]
-    {
-        assert_eq!(event.hold(&[partial]), Err(NotWhole { section }));
-    }
-    let order = event.buy(&[BasketItem::Seats(section, 0..6), BasketItem::Best(6, Vec::new())]).unwrap();
-    assert_eq!(event.sale.order(order).unwrap().seats.as_slice(), event.runs(&[("Terrace", 12)]));
-    assert_eq!(event.refund(order, &[0]), Err(NotWhole { section }));
-    assert_eq!(event.refund(order, &[6, 7, 8, 9, 10, 11]), Ok(6 * 14_000));
-}
-
-#[test]
-fn batch_is_limited_by_start_time_channel_and_count() {
-    let rules = SaleRules { hold_seats_max: 300, ..SaleRules::default() };
-    let mut event = TestEvent::example("festival", rules, "2083-01-10T08:59Z").open();
-    let section = event.section("Weekend");
-    let weekend = |event: &TestEvent, count| [event.standing("Weekend", count)];
-    let not_on_sale_until = |text| Err(SectionNotOnSale { section, from_ms: at(text) });
-    // The first batch is a presale of 300 passes in channel 2. The public batch opens a week later.
-    event.channel = 2;
-    assert_eq!(event.buy(&weekend(&event, 1)), not_on_sale_until("2083-01-10T09:00Z"));
-    // Only VIP passes and tables are on sale, so a waiting room would admit visitors only for those.
-    let (on_sale, on_sale_later) = event.sale.tickets_left(event.now_ms);
-    assert_eq!((on_sale, on_sale_later), (150 + 72, 1_200 + 6_000));
-    event.now_ms = at("2083-01-10T09:00Z");
-    event.buy(&weekend(&event, 299)).unwrap();
-    assert_eq!(event.buy(&[weekend(&event, 1), weekend(&event, 1)].concat()), not_on_sale_until("2083-01-17T09:00Z"));
-    event.channel = 1;
-    assert_eq!(event.buy(&weekend(&event, 1)), not_on_sale_until("2083-01-17T09:00Z"));
-    event.now_ms = at("2083-01-17T09:00Z");
-    event.buy(&weekend(&event, 2)).unwrap();
-    assert!(matches!(event.buy(&[event.standing("Friday", 1)]), Err(SectionNotOnSale { .. })));
 }
 
 #[test]

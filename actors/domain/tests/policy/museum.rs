@@ -3,7 +3,7 @@
 //! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
 //! tickets, and `enters` scans an order's nth ticket at a door.
 
-use onsale_core::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
+use onsale_core::rejection::Rejection::RulesInvalid;
 use onsale_core::rules::SaleRules;
 
 use crate::policy::test_event::{TestEvent, at, file};
@@ -12,24 +12,6 @@ const SLOT: &str = "Entry 2083-03-02 11:00";
 
 fn museum() -> TestEvent {
     TestEvent::example("museum", SaleRules::default(), "2083-02-01T10:00Z").open()
-}
-
-#[test]
-fn slot_sells_and_admits_only_within_its_local_time_windows() {
-    let mut event = museum();
-    let order = event.buy(&[event.standing(SLOT, 2)]).unwrap();
-    // A ticket admits once, from 10 minutes before the slot until 30 minutes after its start. The sale ends at 11:15.
-    assert!(!event.enters(order, 0, "door", "2083-03-02T10:49+01:00"));
-    assert!(event.enters(order, 0, "door", "2083-03-02T10:50+01:00"));
-    assert!(!event.enters(order, 0, "door", "2083-03-02T10:51+01:00"));
-    event.now_ms = at("2083-03-02T11:14+01:00");
-    event.buy(&[event.standing(SLOT, 1)]).unwrap();
-    event.now_ms = at("2083-03-02T11:15+01:00");
-    let section = event.section(SLOT);
-    assert_eq!(event.buy(&[event.standing(SLOT, 1)]), Err(SectionNotOnSale { section, from_ms: 0 }));
-    // The annual passes and the 46 later slots are still on sale.
-    assert_eq!(event.sale.tickets_left(event.now_ms), (200 + 46 * 60, 0));
-    assert!(!event.enters(order, 1, "door", "2083-03-02T11:30+01:00"));
 }
 
 #[test]

@@ -16,7 +16,7 @@ const WITHOUT_LEDGER: u32 = WITH_LEDGER - 1;
 
 /// Sells two equal orders. The second takes its posting from the cache.
 fn sell_two(level: u32, fee_tax_ppm: u32) -> TestEvent {
-    let mut event = TestEvent::at_level(level, Vec::new());
+    let mut event = TestEvent::at_level(level);
     let mut prices = list(Vec::new());
     prices.taxes.included = true;
     prices.fees[0].tax_ppm = fee_tax_ppm;
