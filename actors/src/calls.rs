@@ -119,7 +119,6 @@ impl AnswerReceiver for ReplySender {
     }
 }
 
-/// Creates a channel for the answer to a single call.
 pub fn reply_channel() -> (Arc<dyn AnswerReceiver>, Reply) {
     let (sender, receiver) = oneshot::channel();
     let sender = ReplySender(Mutex::new(Some(sender)));
@@ -142,7 +141,6 @@ impl Reply {
 }
 
 impl Calls {
-    /// Creates a batch of one command.
     pub fn one(records: Bytes, deadline: Instant) -> (Calls, Reply) {
         let (answers, reply) = reply_channel();
         let calls =

@@ -195,7 +195,6 @@ impl<M, N> Mailbox<M, N> {
         queues.notes.shrink_to_fit();
     }
 
-    /// Returns the number of queued messages.
     pub fn waiting(&self) -> usize {
         self.lock().messages.len()
     }

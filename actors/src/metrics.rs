@@ -44,7 +44,6 @@ pub struct SaleMetrics {
     by_size: [SizeCounters; 3],
 }
 
-/// The counters for events of one size class.
 struct SizeCounters {
     refusals: [OnceLock<IntCounter>; REASONS],
     all_refusals: IntCounterVec,

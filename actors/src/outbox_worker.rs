@@ -27,7 +27,6 @@ pub trait Destinations: Send + Sync {
     async fn deliver(&self, sale: &SaleHandle, from: OutboxCursor) -> DeliveryRound;
 }
 
-/// The result of one delivery attempt.
 #[derive(Debug, Default)]
 pub struct DeliveryRound {
     /// The commands that record what was delivered.

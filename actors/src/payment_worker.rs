@@ -46,7 +46,6 @@ pub trait Providers: Send + Sync {
         Vec::new()
     }
 
-    /// Returns whether any provider of this sale has a rate limit.
     fn has_limits(&self, _sale: SaleId) -> bool {
         false
     }

@@ -51,7 +51,6 @@ impl PeakLoadDetector {
         PeakLoadDetector { rush, sampled_at: now, period: None }
     }
 
-    /// Returns whether there is a rush now.
     pub(crate) fn sample(&mut self, now: Instant) -> bool {
         let changes = u128::from(self.rush.0.changes.swap(0, Ordering::Relaxed));
         let elapsed = now - std::mem::replace(&mut self.sampled_at, now);

@@ -46,7 +46,6 @@ const POLL_MIN: Duration = Duration::from_millis(2);
 const POLL_MAX: Duration = Duration::from_millis(32);
 /// The delay after a job that made no progress.
 const BACK_OFF: Duration = Duration::from_millis(250);
-/// The maximum number of concurrent jobs.
 const JOBS_MAX: usize = 256;
 
 /// Jobs with the same key run one after another.

@@ -164,14 +164,12 @@ impl Sales {
         ids
     }
 
-    /// All sales of this node.
     pub fn all(&self) -> Vec<SaleHandle> {
         let mut actors = self.actors();
         actors.retain(|actor| !actor.id().is_organiser());
         actors
     }
 
-    /// All sales and organisers of this node.
     pub fn actors(&self) -> Vec<SaleHandle> {
         self.registry.read().map(|registry| registry.sales().cloned().collect()).unwrap_or_default()
     }

@@ -99,7 +99,6 @@ impl CallTrace {
         Some(self.log_index.load(Ordering::Relaxed)).filter(|index| *index > 0)
     }
 
-    /// Returns the number of commands in the proposal.
     pub fn batch_commands(&self) -> Option<u64> {
         Some(self.commands.load(Ordering::Relaxed)).filter(|commands| *commands > 0)
     }

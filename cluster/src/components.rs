@@ -19,7 +19,6 @@ pub use crate::production::production;
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
-/// The identity that a client certificate has proved.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ClientIdentity {
     /// The client presented no certificate, and must authenticate with a secret.
@@ -80,7 +79,6 @@ impl AsyncWrite for InboundConnection {
     }
 }
 
-/// A listener's stream of inbound connections.
 pub type Incoming = BoxStream<'static, io::Result<InboundConnection>>;
 
 /// The transport between nodes. Production uses TCP, with TLS if certificates are configured.

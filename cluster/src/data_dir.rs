@@ -49,7 +49,6 @@ pub(crate) struct DataDir {
     pub(crate) is_legacy: bool,
     /// The number of processes that have run on this directory, including this one.
     pub(crate) starts: u64,
-    /// A random ID for this process.
     pub(crate) run_id: u64,
 }
 

@@ -174,7 +174,6 @@ impl Log {
         usize::try_from(self.inner.entry_bytes_max).unwrap_or(usize::MAX)
     }
 
-    /// Returns the groups that have any state in the log.
     pub fn groups(&self) -> Vec<GroupId> {
         self.inner.shared.lock().groups.keys().copied().collect()
     }

@@ -106,7 +106,6 @@ pub(crate) struct Node {
     /// The data directories that forced takeovers have expelled.
     fence: Arc<Fence>,
     lease: lease::Lease,
-    /// Whether an event that this node leads is in an on-sale.
     has_on_sale: AtomicBool,
     standby_progress: standby::StandbyProgress,
     /// Held while this node takes a step of a forced takeover.

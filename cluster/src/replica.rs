@@ -86,11 +86,9 @@ pub(crate) trait Replica: Send + Sync + 'static {
     /// Returns a node's incarnation ID in the newest membership, or `None` if it is not a member.
     fn member_incarnation(&self, node: NodeId) -> Option<u64>;
     fn committed_incarnation(&self, node: NodeId) -> Option<u64>;
-    /// Returns the newest membership's nodes.
     fn members(&self) -> BTreeMap<NodeId, Peer>;
     /// Returns whether this is the newest membership.
     fn has_membership(&self, members: &Membership) -> bool;
-    /// Returns the log ID of the newest committed membership.
     fn membership_log_id(&self) -> Option<LogId>;
     /// Returns the number of committed entries that are unapplied or still in the state machine's queues.
     fn backlog(&self) -> u64;

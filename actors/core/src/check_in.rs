@@ -301,7 +301,6 @@ impl EntryRule {
     }
 }
 
-/// Returns whether a gate belongs to one of these doors.
 pub fn is_at_door(gate: &str, doors: &[String]) -> bool {
     doors.iter().any(|door| {
         gate.split_at_checked(door.len())

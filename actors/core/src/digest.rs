@@ -12,13 +12,11 @@ pub fn mix(a: u64, b: u64) -> u64 {
     (product as u64) ^ ((product >> 64) as u64)
 }
 
-/// Hashes a 128-bit ID with a sale's seed.
 pub(crate) fn hash_id(seed: u64, id: u128) -> u64 {
     // The second round spreads the high bits, which select the slot in a table.
     mix(mix(id as u64 ^ seed, (id >> 64) as u64), seed)
 }
 
-/// Hashes a text into a table key.
 pub fn hash_key(text: impl AsRef<[u8]>) -> u128 {
     let hash: [u8; 32] = Sha256::digest(text).into();
     u128::from_le_bytes(hash.first_chunk().copied().unwrap_or_default())

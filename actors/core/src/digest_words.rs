@@ -7,7 +7,6 @@ use crate::outcome::SeatRun;
 use crate::rejection::{Packed, Rejection};
 
 impl SeatRun {
-    /// Packs the run into one word.
     #[inline]
     pub fn word(&self) -> u64 {
         u64::from(self.section) << 48 | u64::from(self.count) << 32 | u64::from(self.first)

@@ -231,7 +231,6 @@ impl Idempotency {
         }
     }
 
-    /// Remembers the outcome of a fresh key.
     #[inline]
     pub fn remember(
         &mut self,

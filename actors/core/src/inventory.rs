@@ -11,7 +11,6 @@ use crate::price::{AddOnSlots, ID_MAX, ShortString};
 
 /// The most time slots of an event before `Feature::LongCalendars`. With it, every section can be one.
 pub const SLOTS_MAX: usize = 1_000;
-/// The most stops of a line.
 pub const STOPS_MAX: usize = 64;
 /// The limit on a line's seats times its legs, because finding a seat for a trip searches all of them.
 pub const SEAT_LEGS_MAX: u32 = 100_000;

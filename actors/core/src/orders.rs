@@ -69,7 +69,6 @@ pub struct Orders {
 #[must_use]
 pub struct NewOrder(OrderId);
 
-/// An order that has been checked to be cancellable.
 #[must_use]
 pub struct CancellableOrder {
     order: OrderId,
@@ -202,7 +201,6 @@ impl Orders {
         self.prices()?.hold_price(hold)
     }
 
-    /// Returns the version of the price list that a price came from.
     #[inline]
     pub fn list_of(&self, price: &Price) -> Option<&List> {
         Some(&self.prices()?.list(price.version)?.list)
@@ -259,7 +257,6 @@ impl Orders {
         versions
     }
 
-    /// Makes this the current price list.
     pub fn put_prices(&mut self, list: &Arc<PriceList>, seating: &Seating) {
         match &mut self.prices {
             None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), self.hash_seed))),
@@ -352,7 +349,6 @@ impl Orders {
         self.payments.get_or_insert_with(|| Box::new(Payments::new(self.hash_seed)))
     }
 
-    /// Decides what to do with a charge.
     pub fn classify_charge(&self, order: OrderId, name: &ChargeName, money: Money) -> Result<ChargeMatch, Rejection> {
         match self.payments() {
             Some(payments) => payments.classify(order, name, money),
@@ -373,7 +369,6 @@ impl Orders {
         NewOrder(order)
     }
 
-    /// Closes an order's payment, unless the provider reports that it is still open.
     pub fn close_payment_unless_open(&mut self, is_open: bool, order: OrderId, provider: ShortString) {
         if !is_open && let Some(payments) = &mut self.payments {
             payments.close(order, provider);

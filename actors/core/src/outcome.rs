@@ -64,7 +64,6 @@ impl SeatRuns {
         }
     }
 
-    /// Returns the total number of seats.
     #[inline]
     pub fn seats(&self) -> u32 {
         self.as_slice().iter().map(|run| u32::from(run.count)).sum()

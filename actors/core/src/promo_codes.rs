@@ -58,7 +58,6 @@ impl Target {
         self.kind == kind && self.id.eq_ignore_ascii_case(id)
     }
 
-    /// Returns the rule's position in a list, if this is one of its rules.
     pub fn rule_in(&self, list: &List) -> Option<u8> {
         let mut rules = (0..=u8::MAX).zip(&list.limits);
         rules.find_map(|(at, rule)| self.matches(TargetKind::Rule, &rule.id).then_some(at))

@@ -16,7 +16,6 @@ pub use table::{Class, DetailValue, RejectionInfo, Retry};
 use crate::ids::SeatRef;
 use crate::waiting_room::Refusal;
 
-/// The phase a sale is in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Phase {
     /// Created, not yet open.

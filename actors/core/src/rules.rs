@@ -16,13 +16,11 @@ pub struct ChannelRules {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SaleRules {
-    /// The default lifetime of a hold.
     pub hold_ttl_ms: u32,
     /// The maximum lifetime of a hold, including extensions.
     pub hold_lifetime_max_ms: u32,
     /// The maximum number of held and bought seats per buyer, or 0 for no limit.
     pub buyer_limit: u32,
-    /// The maximum number of seats in one hold.
     pub hold_seats_max: u32,
     /// Whether a buyer key identifies the same person across partners, as it always does before log level 2. Otherwise
     /// each partner has its own namespace.

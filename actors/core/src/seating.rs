@@ -69,7 +69,6 @@ use crate::venue::{Venue, VenueError};
 #[derive(Clone, Debug)]
 pub struct Seating {
     hash_seed: u64,
-    /// The log level.
     level: u32,
     rules: SaleRules,
     /// Each section's role in passes, trips, tables and add-ons, or `None` if the event has none of these.
@@ -171,12 +170,10 @@ impl Seating {
         &self.rules
     }
 
-    /// Returns the total number of seats and standing places.
     pub fn seats_total(&self) -> u32 {
         self.seats.layout.seats_total
     }
 
-    /// Returns the number of seats in `state` across the venue.
     pub fn seats_in(&self, state: SeatState) -> u32 {
         self.seats.totals.get(state as usize).copied().unwrap_or(0)
     }

@@ -160,7 +160,6 @@ pub enum RoomPhase {
     Open,
 }
 
-/// The number of visitors in each state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct VisitorCounts {
     /// All visitors who ever joined.

@@ -50,7 +50,6 @@ pub struct Serial {
 /// One actor's side of the protocol.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Protocol {
-    /// The serial that was issued last.
     pub serial: Serial,
     /// The unacknowledged packets for each peer, oldest first. No queue is empty.
     pub outgoing: BTreeMap<SaleId, VecDeque<Packet>>,

@@ -163,7 +163,6 @@ impl Sale {
         self.emit(changes, Fact::PhaseChanged { phase });
     }
 
-    /// Starts to change the vault.
     pub(crate) fn vault_mut(&mut self) -> &mut Vault {
         self.checks_passed = true;
         &mut self.vault

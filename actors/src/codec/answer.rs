@@ -21,7 +21,6 @@ pub enum AnswerDetail {
     Payment(Box<Payment>),
 }
 
-/// The price of a hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cost {
     pub total: i64,
@@ -38,7 +37,6 @@ pub struct DecidedAt {
     pub log_index: u64,
 }
 
-/// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Done {

@@ -26,7 +26,6 @@ const DOUBLINGS_MAX: u32 = 5;
 const QUEUE_MAX: usize = 1_000;
 
 pub(super) type Key = (OrderId, Step);
-/// A provider's name and a kind of step.
 pub(super) type LaneName = (String, LaneKind);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -62,7 +62,6 @@ pub(super) fn job(sale: &Sale, key: Key, now_ms: u64) -> Option<Job> {
 }
 
 impl Job {
-    /// Returns whether the work has advanced.
     pub(super) async fn perform(self, events: &dyn SaleClient) -> bool {
         match self {
             Job::Exchange(old_event, trade_in) => finish_exchange(events, old_event, trade_in).await,

@@ -116,7 +116,6 @@ impl Latencies {
     }
 }
 
-/// Returns a bucket's inclusive upper bound in milliseconds.
 fn upper_bound(bucket: usize) -> u32 {
     let (power, quarter) = (bucket / 4, bucket % 4);
     ((4 + quarter as u32) << power) / 4

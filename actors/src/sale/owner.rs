@@ -115,7 +115,6 @@ pub(crate) struct Owner {
     pub(super) stalled: Option<(InFlight, Bytes)>,
     /// Calls that are set aside to be rejected without a log entry, once leadership has been confirmed (*proved*).
     pub(super) refusals: ParkedCalls,
-    /// Whether an `ExpireHolds` is in flight.
     pub(super) expiring: bool,
     pub(super) meter: LoadMeter,
     /// Idempotency keys up to this timestamp are accepted. See `future_keys`.

@@ -207,7 +207,6 @@ impl SaleHandle {
         .await?
     }
 
-    /// Subscribes to every change after `from`.
     pub async fn watch(&self, from: Revision) -> Result<ChangeFeed, WatchFailure> {
         self.changes_after(from).await?;
         let latest = self.shared.latest_revision.clone();

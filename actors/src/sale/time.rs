@@ -15,7 +15,6 @@ pub(super) struct SaleTime {
 }
 
 impl SaleTime {
-    /// Starts at the sale's log time.
     pub fn new(now_ms: u64) -> SaleTime {
         SaleTime { last_ms: now_ms, updated_at: Instant::now() }
     }
@@ -24,7 +23,6 @@ impl SaleTime {
         self.last_ms
     }
 
-    /// Returns the sale's current time, given the node's clock.
     pub fn now_ms(&self, clock_ms: u64) -> u64 {
         if clock_ms >= self.last_ms {
             return clock_ms;

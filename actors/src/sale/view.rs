@@ -94,7 +94,6 @@ pub struct FreezeState {
     pub log_index: u64,
     /// The position, within the log entry, of the command that panicked.
     pub command: u32,
-    /// The panic message.
     pub why: String,
 }
 

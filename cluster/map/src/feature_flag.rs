@@ -6,7 +6,6 @@ use onsale_log::v1::PutRelease;
 
 use super::{Map, MapRejection};
 
-/// The number of buckets into which buyers are hashed.
 pub const BUCKETS: u32 = 10_000;
 /// The limit on flags. Each one costs a hash for every hold in its scope.
 pub const FEATURE_FLAGS_MAX: usize = 16;

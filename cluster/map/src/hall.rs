@@ -108,7 +108,6 @@ impl Halls {
         Arc::make_mut(&mut self.0).retain(|_, (hall, _)| hall.organiser != organiser);
     }
 
-    /// Folds the halls' checksums into the digest `seed`.
     pub(super) fn digest(&self, seed: u64) -> u64 {
         self.0.values().fold(seed, |digest, (_, checksum)| xxh3_64_with_seed(&checksum.to_le_bytes(), digest))
     }

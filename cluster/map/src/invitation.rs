@@ -13,7 +13,6 @@ const ID_MAX: usize = 64;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invitation {
-    /// The encrypted certificates.
     pub sealed: Vec<u8>,
     /// The expiry in Unix milliseconds.
     pub until_ms: u64,

@@ -10,13 +10,11 @@ use onsale_log::v1::{GroupSnapshot, LogLevel};
 /// A log level. A cluster's level never decreases.
 pub type Level = u32;
 
-/// The level of the first release.
 pub const FIRST: Level = 1;
 
 /// The lowest level at which a cluster serves. Lower levels are only replayed: see `onsale_cluster::migration`.
 pub const SERVED: Level = 4;
 
-/// The highest level that this version supports.
 pub const HIGHEST: Level = 5;
 
 // The levels of the features that the map and the cluster implement. `actors` asserts that they match `domain::Feature`.
@@ -46,7 +44,6 @@ pub const PROTECTED_BACKUPS: Level = 5;
 pub(crate) const STOPPED_WEBHOOKS: Level = 5;
 /// The map records that a configured webhook has answered 410.
 pub const DISABLED_WEBHOOKS: Level = 5;
-/// The map stores the number of replicas.
 pub const REPLICA_COUNT: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;

@@ -125,7 +125,6 @@ impl CashSessions {
         Arc::make_mut(&mut self.0).retain(|_, stored| stored.till.organiser != organiser);
     }
 
-    /// Folds the sessions' checksums into the digest `seed`.
     pub(super) fn digest(&self, seed: u64) -> u64 {
         self.0.values().fold(seed, |digest, stored| xxh3_64_with_seed(&stored.checksum.to_le_bytes(), digest))
     }

@@ -38,7 +38,6 @@ pub struct Position {
     pub offset: u64,
     /// The segment holds no batch yet: the next one begins with a checkpoint.
     pub is_unused: bool,
-    /// The last batch.
     pub last: Mark,
 }
 

@@ -37,7 +37,6 @@ pub enum Tail {
 
 pub struct Frame {
     pub header: FrameHeader,
-    /// The file offset of the frame's header.
     pub offset: u64,
     pub body: Bytes,
 }

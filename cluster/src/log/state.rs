@@ -327,7 +327,6 @@ impl GroupState {
         self.slots.get_mut(usize::try_from(at).ok()?)
     }
 
-    /// Returns an entry's slot, if the entry is cached.
     fn cached_slot(&mut self, index: u64) -> Option<Slot> {
         let is_cached = index >= self.first_cached_index();
         self.slot_mut(index).copied().filter(|_| is_cached)

@@ -169,7 +169,6 @@ impl<S: Stream<Item = Append> + Unpin> Paced<S> {
         }
     }
 
-    /// Counts a request, and returns whether the group is busy.
     fn record_and_check_busy(&mut self, request: &Append) -> bool {
         let (traffic, committed) = (&self.spare.traffic, index(request.leader_commit));
         traffic.committed.fetch_max(committed, Ordering::Relaxed);

@@ -55,7 +55,6 @@ pub(crate) struct CrossCheck {
 struct State {
     peers: BTreeMap<NodeId, BTreeMap<GroupId, PeerDigests>>,
     statuses: BTreeMap<GroupId, DigestStatus>,
-    /// The time at which each rebuild was requested.
     rebuilding: BTreeMap<GroupId, Instant>,
 }
 

@@ -45,7 +45,6 @@ struct State {
     configured_at: Option<Instant>,
     /// Whether a request to the witness has ended, with any result.
     has_queried_witness: bool,
-    /// Whether the check at startup is over.
     is_checked: bool,
     is_replaced: bool,
     expires_at: Option<Instant>,

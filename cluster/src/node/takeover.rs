@@ -330,7 +330,6 @@ impl Node {
     }
 }
 
-/// Returns a site's active and standby nodes.
 fn nodes_at(map: &Map, site: &str) -> Vec<NodeId> {
     let nodes = map.nodes.values().filter(|node| map.site(node.id) == site);
     let ready = nodes.filter(|node| matches!(node.state, NodeState::Active | NodeState::Standby));

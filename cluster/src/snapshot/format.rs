@@ -170,7 +170,6 @@ impl Encoder {
     }
 }
 
-/// Returns a buffer through which zstd appends to `output`.
 fn append_to(output: &mut Vec<u8>) -> OutBuffer<'_, Vec<u8>> {
     output.reserve(CHUNK_BYTES);
     let len = output.len();

@@ -39,7 +39,6 @@ pub(crate) struct SnapshotStore {
     level: SharedLevel,
 }
 
-/// A complete, durable snapshot file.
 #[derive(Clone)]
 pub(crate) struct SnapshotFile {
     store: SnapshotStore,

@@ -10,7 +10,6 @@ use serde::Deserialize;
 use crate::api;
 use crate::client::Client;
 
-/// The catalogue's events by ID.
 #[derive(Default)]
 pub struct Catalogue(pub BTreeMap<SaleId, CatalogueEntry>);
 
@@ -74,7 +73,6 @@ impl Catalogue {
         listed.and_then(|it| date(it.starts_at.as_deref()?)).or_else(|| local_start(entry)).unwrap_or_default()
     }
 
-    /// Returns a timestamp in the time zone of an event.
     pub(crate) fn local_time(&self, event: SaleId, at: &str) -> String {
         let zone = self.0.get(&event).map(|it| it.time_zone.as_str());
         crate::venue_time::in_zone(at, zone.unwrap_or_default())
@@ -92,7 +90,6 @@ impl Catalogue {
     }
 }
 
-/// Returns the start in the venue's time.
 pub(crate) fn local_start(entry: &EventEntry) -> Option<String> {
     date(entry.starts_at_local.as_deref()?)
 }

@@ -108,7 +108,6 @@ fn settings(client: &Client, change: UploadSettings) -> Result<Output> {
     Output::new(&settings, text)
 }
 
-/// Reads a file that must be a picture.
 pub fn read(file: &Path) -> Result<Vec<u8>> {
     let content = files::read_bytes(file, onsale_map::Uploads::FILE_BYTES_MAX)?;
     Picture::identify(&content).with_context(|| file.display().to_string())?;

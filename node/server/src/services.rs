@@ -79,7 +79,6 @@ pub struct Engine {
     pub waits: Arc<WaitTimes>,
     /// Load shedding, which is off until the caller starts it.
     pub shedder: Arc<Shedder>,
-    /// The task that serves the partner API.
     pub partners: JoinHandle<Result<(), onsale_grpc::ServeFailure>>,
     /// Set this to `true` to close the partners' streams.
     pub close_streams: watch::Sender<bool>,

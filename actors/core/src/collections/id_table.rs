@@ -20,7 +20,6 @@ pub struct IdTable<V> {
     vacant: Vec<u32>,
 }
 
-/// Returns the record in a slot, if it has this ID.
 #[inline]
 fn record<V>(slab: &Slab<V>, slot: u32, id: u128) -> Option<&V> {
     let (stored_id, value) = slab.get(slot as usize)?.as_ref()?;

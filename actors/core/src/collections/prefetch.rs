@@ -8,7 +8,6 @@ pub(crate) fn prefetch_first<T: Copy>(items: &[T]) {
     black_box(items.first().copied());
 }
 
-/// The maximum number of seats that are prefetched together.
 pub(crate) const PREFETCH_SEATS_MAX: usize = 32;
 
 /// The number of reads that `CacheLines` batches.
@@ -22,7 +21,6 @@ pub struct CacheLines<'a> {
 }
 
 impl<'a> CacheLines<'a> {
-    /// Prefetches the cache lines that `collect` adds.
     #[inline]
     pub fn prefetch(collect: impl FnOnce(&mut CacheLines<'a>)) {
         let mut lines = CacheLines { words: [&0; LINES_MAX], len: 0 };

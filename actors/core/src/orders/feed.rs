@@ -33,7 +33,6 @@ fn split(word: u32) -> Option<(FeedTag, u32)> {
     Some((tags.find(|tag| *tag as u32 == word & !VALUE_MASK)?, word & VALUE_MASK))
 }
 
-/// A cursor in the feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OrderCursor {
     /// The epoch. It changes when test data is reset, and in a restore.
@@ -44,12 +43,10 @@ pub struct OrderCursor {
     pub changed: u32,
 }
 
-/// A page of the feed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderUpdates {
     /// The new or changed orders, without duplicates. The caller reads their current state.
     pub orders: Vec<OrderId>,
-    /// The cursor for the next page.
     pub next: OrderCursor,
 }
 
@@ -78,7 +75,6 @@ impl Feed {
 }
 
 impl Orders {
-    /// Records a change to an existing order.
     #[inline]
     pub fn note_change(&mut self, order: OrderId) {
         if let Some(number) = self.number_of(order) {

@@ -61,7 +61,6 @@ pub enum Stage {
     Unknown,
 }
 
-/// How a charge is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ChargeDisposition {
@@ -120,7 +119,6 @@ pub struct Payment {
     pub channel: ChannelId,
     /// The provider's name in the node configuration.
     pub provider: ShortString,
-    /// The price.
     pub money: Money,
     /// The log time at which the payment was started, in Unix milliseconds.
     pub asked_at_ms: u64,
@@ -179,7 +177,6 @@ impl Payment {
             .any(|charge| charge.disposition == ChargeDisposition::Unmatched && !charge.is_lost())
     }
 
-    /// Returns the provider that collected a charge.
     pub fn provider_of(&self, charge: &Charge) -> ShortString {
         *charge.elsewhere.as_deref().unwrap_or(&self.provider)
     }
@@ -206,7 +203,6 @@ impl Payment {
 const ENDED_MAX: usize = 65_536;
 /// The most payments that are open or unmatched.
 const WAITING_MAX: usize = 1 << 20;
-/// The most charges of one order.
 const CHARGES_MAX: usize = 64;
 
 /// All payments by order ID. The other fields are indexes derived from `table`.
@@ -236,7 +232,6 @@ fn close_ended_transfer(payment: &mut Payment) {
     }
 }
 
-/// The classification of an incoming charge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChargeMatch {
     Duplicate,
@@ -270,7 +265,6 @@ impl Payments {
         self.table.contains(order.0)
     }
 
-    /// Returns the order whose payment a hold awaits.
     pub fn awaited_by(&self, hold: HoldId) -> Option<OrderId> {
         self.awaited.get(&hold).copied()
     }
@@ -312,7 +306,6 @@ impl Payments {
         self.table.slab()
     }
 
-    /// Updates the indexes in which a payment's key has changed.
     fn reindex(&mut self, old: IndexKeys, new: IndexKeys) {
         if let Some((hold, _)) = old.awaited {
             self.awaited.remove(&hold);

@@ -67,7 +67,6 @@ pub struct Prices {
     stock: Vec<RuleStock>,
 }
 
-/// A request to price tickets.
 #[derive(Clone, Copy)]
 pub struct PriceQuery<'a> {
     pub now_ms: u64,
@@ -392,7 +391,6 @@ impl Prices {
         Some(price)
     }
 
-    /// Moves a hold's price to its order.
     pub fn sell(&mut self, hold: HoldId, order: OrderId, sold: SoldNumber) {
         if let Some(price) = self.hold_prices.remove(hold.0) {
             self.order_prices.insert(sold, order, price);

@@ -45,7 +45,6 @@ pub struct Item {
     pub best: Option<(u8, i64)>,
 }
 
-/// The calculation of one order.
 pub(super) struct Pricing<'a> {
     pub terms: &'a Terms,
     pub inputs: &'a RuleInputs<'a>,

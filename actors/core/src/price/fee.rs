@@ -13,7 +13,6 @@ pub enum FeePer {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fee {
     pub name: String,
-    /// The fixed part.
     pub amount: i64,
     /// The share of the discounted price, in millionths.
     pub share_ppm: u32,
@@ -29,7 +28,6 @@ pub struct Fee {
     pub by_post: bool,
 }
 
-/// One charge of a fee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FeeLine<'a> {
     pub fee: &'a Fee,

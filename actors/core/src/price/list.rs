@@ -29,7 +29,6 @@ pub struct List {
     pub fees: Vec<Fee>,
     /// One entry for each rule of `terms`, in the same order.
     pub limits: Vec<Limits>,
-    /// The discount rules.
     pub terms: Terms,
     /// The end of the presale in Unix milliseconds, or 0 without one. Needs `Feature::Presale`.
     pub presale_until_ms: u64,
@@ -119,7 +118,6 @@ impl Limits {
 }
 
 impl Audience {
-    /// Returns whether a buyer is eligible.
     pub fn has(&self, channel: ChannelId, options: &PurchaseOptions) -> bool {
         self.admits(channel, options)
             && (!self.needs_code() || options.codes.iter().any(|code| self.contains_code(code)))
@@ -266,7 +264,6 @@ impl List {
         Ok(kinds)
     }
 
-    /// Returns the list price of a ticket, if it is sold there.
     pub fn list_price(&self, category: u16, kind: u16) -> Option<i64> {
         let row = self.prices.get(usize::from(category))?;
         row.get(usize::from(kind)).copied().flatten()

@@ -340,7 +340,6 @@ impl Packing<'_, '_> {
     }
 }
 
-/// Returns the class of each ticket in a pattern.
 fn expand(pattern: &Pattern) -> Vec<usize> {
     pattern.iter().flat_map(|(class, count)| core::iter::repeat_n(*class, *count)).collect()
 }

@@ -12,7 +12,6 @@ pub fn prorate(amount: i64, part: i64, whole: i64) -> i64 {
 }
 
 impl List {
-    /// Returns each ticket's price and tax rate.
     pub fn prices_with_tax_rates(&self, price: &Price) -> Vec<(i64, u32)> {
         let with_rate = |priced: &PricedTicket| {
             let kind = self.types.get(usize::from(priced.kind));

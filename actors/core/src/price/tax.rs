@@ -12,7 +12,6 @@ pub struct Taxes {
     pub round: TaxRounding,
 }
 
-/// The level at which tax is rounded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TaxRoundingLevel {
     Ticket,

@@ -18,12 +18,10 @@ pub struct CheckedSeats {
 }
 
 impl Seating {
-    /// Checks that all the seats are available.
     pub fn check_free(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
         self.check_state(seats, SeatState::Free, |seat| Rejection::SeatNotFree { seat })
     }
 
-    /// Checks that all the seats are blocked.
     pub fn check_blocked(&self, seats: &[SeatRef]) -> Result<CheckedSeats, Rejection> {
         self.check_state(seats, SeatState::Blocked, |seat| Rejection::SeatNotBlocked { seat })
     }

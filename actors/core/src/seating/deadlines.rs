@@ -17,7 +17,6 @@ const GAPS_MIN: usize = 1_024;
 /// The location of a deadline, which is stored with the hold and passed to `remove`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadlineSlot {
-    /// Its sequence number in the queue.
     Queue(u64),
     Set,
 }
@@ -135,7 +134,6 @@ impl Deadlines {
         due
     }
 
-    /// Returns all deadlines in expiry order.
     pub(crate) fn sorted(&self) -> Vec<(u64, HoldId)> {
         let queued = self.queue.iter().filter_map(|&(ms, hold)| Some((ms, hold?)));
         let mut all: Vec<(u64, HoldId)> = queued.chain(self.set.iter().copied()).collect();

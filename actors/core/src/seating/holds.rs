@@ -18,7 +18,6 @@ const PREFETCH_CHUNK: usize = 16;
 #[derive(Clone, Debug)]
 pub struct HoldEntry {
     pub hold: Hold,
-    /// The location of the hold's deadline in `Deadlines`.
     pub slot: DeadlineSlot,
 }
 
@@ -105,7 +104,6 @@ impl Seating {
         self.ended.forget(id);
     }
 
-    /// Finds the partner's hold.
     pub fn check_hold(&self, id: HoldId, partner: PartnerId) -> Result<CheckedHold, Rejection> {
         match self.hold(id) {
             None => Err(self.missing_hold_error(id)),

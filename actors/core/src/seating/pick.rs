@@ -23,7 +23,6 @@ const RESERVED: SeatState = SeatState::Sold;
 
 #[derive(Clone, Debug, Default)]
 pub struct Scratch {
-    /// The seats picked so far.
     picked: Vec<SeatRun>,
     /// How many runs of `picked` are already marked as `RESERVED`.
     pub reserved: usize,

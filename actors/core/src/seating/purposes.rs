@@ -74,7 +74,6 @@ impl Purposes {
         }
     }
 
-    /// Removes the purpose of sorted seats.
     pub fn forget(&mut self, seats: &[SeatRef]) {
         if self.0.is_empty() {
             return;

@@ -41,13 +41,11 @@ pub(super) fn contains(sorted: &[SeatRun], SeatRef { section, seat }: SeatRef) -
     run.is_some_and(|run| run.section == section && run.first <= seat)
 }
 
-/// Expands runs into individual seats.
 pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
     runs.iter().flat_map(|run| (run.first..run.end()).map(|seat| SeatRef { section: run.section, seat }))
 }
 
 impl Seats {
-    /// Checks that the venue has this seat.
     pub(super) fn check_seat(&self, seat: SeatRef) -> Result<(), Rejection> {
         let section = seat.section;
         match self.layout.sections.get(usize::from(section)) {

@@ -212,7 +212,6 @@ impl Seats {
         orphans
     }
 
-    /// Returns a section's counts if it is general admission.
     pub(crate) fn general(&self, section: u16) -> Option<&General> {
         match self.layout.sections.get(usize::from(section))? {
             Section::General { number } => self.generals.get(*number as usize),

@@ -15,7 +15,6 @@ pub struct Supply {
     pub available: u32,
 }
 
-/// The limits on the holds of one channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChannelLimits {
     /// The places that its quota still allows, whether they are available or not.

@@ -159,7 +159,6 @@ impl Seating {
         }
     }
 
-    /// Returns the trip of the places of a hold or an order.
     pub fn trip_of(&self, places: &SeatRuns) -> Option<Trip> {
         self.roles.as_ref()?.trip_of(places.as_slice())
     }

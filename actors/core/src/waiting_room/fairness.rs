@@ -9,12 +9,10 @@ use super::options::{ORDINARY_WEIGHT, SLOW_CLASS};
 use super::{LANES_MAX, LaneRules, RoomPhase, WaitingRoom};
 
 impl WaitingRoom {
-    /// Returns the number of the lane for the slow class.
     pub fn slow_lane(&self) -> Option<usize> {
         self.plan.lanes.iter().position(|rules| rules.class == Some(SLOW_CLASS))
     }
 
-    /// Returns the number of the lanes that the organiser listed.
     pub(super) fn listed_lanes(&self) -> usize {
         self.lanes.len().saturating_sub(self.has_appended_lane.into())
     }

@@ -22,7 +22,6 @@ pub(super) struct Next {
     pub(super) number: u32,
 }
 
-/// How far a lane has advanced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LaneProgress {
     /// The first place whose turn has not come.
@@ -101,7 +100,6 @@ impl Lane {
         self.weight
     }
 
-    /// Charges the lane for one admission.
     pub(super) fn charge_credit(&mut self, total_weight: i64) {
         self.credit = self.credit.saturating_sub(total_weight);
         if self.waiting <= 1 {

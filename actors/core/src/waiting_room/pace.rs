@@ -58,10 +58,8 @@ const CHOOSING_MAX_MS: u64 = 300_000;
 /// The number of purchases after which their mean size is used as a prediction.
 const USES_TYPICAL: u64 = 5;
 
-/// The operator's limits on admission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AdmissionLimits {
-    /// The maximum number of admissions per minute.
     pub per_minute: Option<u32>,
     /// The maximum number of visitors with an unused pass.
     pub max_active: Option<u32>,
@@ -80,7 +78,6 @@ impl Default for AdmissionLimits {
 pub struct LoadSample<'a> {
     pub at_ms: u64,
     pub waiting: u64,
-    /// The number of visitors admitted.
     pub released: u64,
     /// The number of visitors with an unused pass.
     pub active: u64,
@@ -89,7 +86,6 @@ pub struct LoadSample<'a> {
     /// The number of passes used, and of tickets taken with them.
     pub uses: u64,
     pub tickets: u64,
-    /// The number of available places.
     pub free: u64,
     /// The utilisation of the sale's busiest part since the last sample, in thousandths.
     pub busy: u64,

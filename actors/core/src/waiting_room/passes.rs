@@ -116,7 +116,6 @@ impl WaitingRoom {
         now_ms.saturating_add(for_ms.min(u64::from(self.plan.pass_ttl_ms >> 1)))
     }
 
-    /// Checks that a visitor's pass covers this many more tickets.
     pub fn check_pass(&self, visitor: VisitorId, partner: PartnerId, tickets: u32) -> Result<(), Refusal> {
         let (number, entry) = self.visitors.find(visitor, partner).ok_or(Refusal::NotAdmitted)?;
         match entry.phase() {

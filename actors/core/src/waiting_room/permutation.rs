@@ -12,7 +12,6 @@ use siphasher::sip::SipHasher24;
 
 const ROUNDS: u8 = 10;
 
-/// A SipHash key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key(pub u64, pub u64);
 
@@ -26,7 +25,6 @@ pub struct Permutation {
 }
 
 impl Permutation {
-    /// Creates a permutation of `[0, len)`.
     pub fn new(key: Key, len: u32) -> Permutation {
         let last = len.saturating_sub(1);
         let bits = 32_u32.saturating_sub(last.leading_zeros()).max(2);

@@ -43,7 +43,6 @@ impl PositionSet {
         set_bits(&self.words)
     }
 
-    /// Counts the positions in `first..end`.
     pub(super) fn count_in(&self, first: u32, end: u32) -> u32 {
         self.count_below(end).saturating_sub(self.count_below(first))
     }

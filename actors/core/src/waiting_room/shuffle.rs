@@ -74,7 +74,6 @@ pub struct Evidence {
     /// The Merkle root of the lobby's visitors.
     pub lobby_root: Hash,
     pub lobby_len: u64,
-    /// The number of lobby visitors in each lane.
     pub lane_lens: Vec<u32>,
     /// Revealed after the shuffle.
     pub seed: Option<Seed>,

@@ -189,7 +189,6 @@ struct ArrivalRun {
     joined_s: u32,
 }
 
-/// A visitor as stored in a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VisitorState {
     pub visitor: VisitorId,

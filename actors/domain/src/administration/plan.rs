@@ -24,7 +24,6 @@ use crate::sale::Sale;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlanRevision {
-    /// The plan version on which the revision is based.
     pub replaces: u32,
     pub venue: Venue,
     /// The packed seat map, which the domain stores but does not read.

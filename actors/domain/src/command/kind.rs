@@ -56,7 +56,6 @@ impl MetricCategory {
     }
 }
 
-/// One row of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommandInfo {
     /// The command's name in files, metrics and spans.

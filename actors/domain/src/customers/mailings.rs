@@ -114,7 +114,6 @@ pub struct Retry {
     pub due_ms: u64,
 }
 
-/// The outcomes of one window.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     pub id: u128,

@@ -43,7 +43,6 @@ pub struct DatedTier {
     pub tier: RefundTier,
     /// `None`: the tier never ends, or its end depends on the time slot.
     pub until_ms: Option<u64>,
-    /// The refund for all tickets.
     pub refund: Option<i64>,
 }
 

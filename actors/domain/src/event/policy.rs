@@ -46,7 +46,6 @@ pub struct Policy {
     pub is_rotating_only: bool,
     /// The time at which reminders are sent, or 0 if the policy sets none.
     pub remind_at_ms: u64,
-    /// The opening that reminders announce.
     pub opens_at_ms: u64,
     pub watch: AnomalyThresholds,
     pub inventory: Inventory,

@@ -64,7 +64,6 @@ impl Timetable {
 }
 
 impl<'a> Calendar<'a> {
-    /// Returns the entry rules of a section, for all ticket types.
     pub(crate) fn entry_rules(self, section: u16) -> impl Iterator<Item = &'a EntryRule> {
         self.timetable.rules_in(self.policy, section)
     }

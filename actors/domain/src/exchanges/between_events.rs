@@ -51,7 +51,6 @@ pub struct Exchange {
     pub hold: HoldId,
     /// The partner that owns the hold.
     pub seller: PartnerId,
-    /// The price of the hold.
     pub price: Money,
     pub payment: PaymentReference,
     /// The order's own partner asks for it, so no till is involved.

@@ -34,7 +34,6 @@ use crate::sale::after_sale::{Fund, FundSource};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MakeDeal {
-    /// The new order.
     pub order: OrderId,
     /// The hold that becomes the order, or an unused ID if the deal has no hold.
     pub hold: HoldId,

@@ -28,7 +28,6 @@ pub struct TradeIn {
     pub places: Vec<u16>,
     pub new_event: SaleId,
     pub new_order: OrderId,
-    /// The price of the new order.
     pub total: i64,
     pub credit: i64,
     pub refund: i64,

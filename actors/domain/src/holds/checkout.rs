@@ -7,7 +7,6 @@ use crate::event::on_sale::SaleAction;
 use crate::sale::Sale;
 
 impl Sale {
-    /// Checks that a hold can be paid now.
     #[inline]
     pub(crate) fn check_checkout(&self, hold: &Hold) -> Result<(), Rejection> {
         self.check_checkout_at(hold, self.now_ms)

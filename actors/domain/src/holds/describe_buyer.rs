@@ -18,7 +18,6 @@ pub(crate) struct BuyerCheckout {
     pub hold: Option<HoldId>,
     pub group: u64,
     pub check: BuyerCheck,
-    /// The buyer pays by bank transfer.
     pub is_transfer: bool,
 }
 

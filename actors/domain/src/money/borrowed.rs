@@ -13,7 +13,6 @@ use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
 use crate::sale::parts::OrderBook;
 
-/// The most shares in one message.
 const SHARES_MAX: usize = 256;
 
 impl Sale {

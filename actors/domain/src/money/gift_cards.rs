@@ -217,7 +217,6 @@ impl Sale {
         sum(self.stored_value().gift_entries().map(|(_, it)| it.posted()))
     }
 
-    /// Returns whether an order was paid with a gift card, or refunded to one.
     pub fn uses_gift_card(&self, order: OrderId) -> bool {
         self.stored_value()
             .gift_entries_of(self.order_book().first_order(order))

@@ -221,7 +221,6 @@ impl Sale {
         self.post(Cause::Refund, order);
     }
 
-    /// Makes a new order wait for a group, if it has a group ticket.
     #[inline]
     pub(crate) fn await_group(&mut self, order: OrderId) {
         let Some(within_ms) = self.policy().groups.as_ref().map(|groups| groups.within_ms) else {

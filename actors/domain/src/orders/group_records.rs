@@ -65,7 +65,6 @@ impl<'a> OrderBook<'a> {
 }
 
 impl OrderTerms<'_> {
-    /// Returns whether an order at this price would have to find a group.
     pub(crate) fn needs_group(self, price: &Price) -> bool {
         let Some((groups, list)) = self.calendar.policy.groups.as_ref().zip(self.book.orders.list_of(price)) else {
             return false;

@@ -41,7 +41,6 @@ pub enum Step {
     },
 }
 
-/// The number of payments in each unsettled state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PaymentCounts {
     pub open: u32,

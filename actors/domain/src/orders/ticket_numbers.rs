@@ -87,7 +87,6 @@ impl Sale {
         keyed.chain(public).take(NUMBER_ENDINGS.into())
     }
 
-    /// Returns the generation for the public formula.
     pub fn number_generation(&self, ticket: TicketNumber) -> u16 {
         let generation = self.ticket_codes.generation(ticket);
         let is_kept =
@@ -142,7 +141,6 @@ impl Sale {
 }
 
 impl TicketBook<'_> {
-    /// Returns whether new tickets get keyed numbers.
     pub(crate) fn has_keyed_numbers(self) -> bool {
         number_secret(self.book.level, self.ticket_codes).is_some()
     }

@@ -135,7 +135,6 @@ impl TicketRecords {
         self.records.entries().map(|(key, record)| (unpack(key), record))
     }
 
-    /// Returns the tickets that have `index_key`, starting at `from`.
     pub(crate) fn indexed_under(
         &self,
         index_key: TicketIndexKey,

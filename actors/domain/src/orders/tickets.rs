@@ -19,7 +19,6 @@ use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
 use crate::sale::parts::{Commitments, OrderBook, Seats, TicketBook};
 
-/// Selects sections.
 pub(crate) type Filter<'a> = &'a dyn Fn(u16) -> bool;
 
 impl Sale {
@@ -28,7 +27,6 @@ impl Sale {
         self.ticket_codes.secret
     }
 
-    /// Returns whether an order's tickets have only rotating codes.
     pub fn is_rotating_only(&self, order: OrderId) -> bool {
         self.orders
             .get(order)
@@ -200,7 +198,6 @@ impl TicketBook<'_> {
         Ok(tickets.collect())
     }
 
-    /// Returns the ticket with this number, if its order is paid.
     pub(crate) fn ticket(self, number: TicketNumber) -> Result<Ticket, Rejection> {
         let order = self.book.orders.nth(number.order);
         self.ticket_of(order.ok_or(Rejection::UnknownTicket)?, number.place)
@@ -259,7 +256,6 @@ impl TicketRecords {
 }
 
 impl PlanState {
-    /// Returns a filter for the cancelled sections.
     pub(crate) fn cancelled(&self) -> impl Fn(u16) -> bool {
         |section| self.status(section) == SectionStatus::Cancelled
     }

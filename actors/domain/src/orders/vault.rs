@@ -56,7 +56,6 @@ pub struct Vault {
     by_key: BTreeMap<u64, u32>,
 }
 
-/// The vault's settings and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VaultHeader {
     /// Each version of the terms, with the number of the first envelope stored under it.
@@ -70,7 +69,6 @@ pub struct VaultHeader {
     pub readings: u64,
 }
 
-/// An envelope and its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VaultEntry {
     pub envelope: Arc<Envelope>,
@@ -240,7 +238,6 @@ impl Vault {
         self.header.terms.iter().rfind(|(from, _)| *from <= number).map_or(&terms::DEFAULT, |(_, terms)| terms)
     }
 
-    /// Returns the number of envelopes ever stored.
     pub fn total_stored(&self) -> u32 {
         self.entries.len() as u32
     }

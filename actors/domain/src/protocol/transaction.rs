@@ -42,7 +42,6 @@ pub struct TransactionId {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     pub coordinator: SaleId,
-    /// The other actors.
     pub participants: Vec<SaleId>,
     pub work: Work,
 }

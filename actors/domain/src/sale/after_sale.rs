@@ -96,7 +96,6 @@ pub struct AfterSaleHeader {
     /// The ends of the settlement periods that are closed, Unix milliseconds.
     pub closed_ms: Vec<u64>,
     pub tally: TicketCounts,
-    /// The number of group-buying deadlines that have been processed.
     pub processed_group_deadlines: u32,
     /// `None` until the first `SetSchedule`.
     pub schedule: Option<Schedule>,

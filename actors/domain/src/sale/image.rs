@@ -116,7 +116,6 @@ impl SaleImage {
         self.digest
     }
 
-    /// Returns whether the sale's vault was ever used.
     pub fn has_vault(&self) -> bool {
         // The keys of customers are personal data too.
         let organiser = self.extensions.organiser.as_ref();

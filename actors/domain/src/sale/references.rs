@@ -44,7 +44,6 @@ pub fn fingerprint(partner: PartnerId, reference: &str) -> u32 {
     xxh3_64_with_seed(reference.as_bytes(), partner.0.into()) as u32
 }
 
-/// Returns whether a command can have a reference.
 pub fn applies_to(command: &Command<'_>) -> bool {
     subject_of(PartnerId(0), command).is_some()
 }
@@ -133,7 +132,6 @@ impl Sale {
         self.early_rejection(&request, now_ms)
     }
 
-    /// Returns whether a request repeats one that was made with a reference.
     pub(crate) fn has_referenced_call(&self, request: &Request<'_>) -> bool {
         self.references().is_some_and(|it| it.call(request).is_some())
     }

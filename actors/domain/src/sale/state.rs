@@ -35,7 +35,6 @@ pub struct SaleState {
     pub digest: u64,
     /// The log level under which commands are decided.
     pub level: u32,
-    /// The seat states of each section.
     pub planes: Vec<SectionPlanes>,
     /// Sorted by deadline, then by ID.
     pub holds: Vec<Hold>,

@@ -66,7 +66,6 @@ pub struct EventFile {
 }
 
 impl EventFile {
-    /// Returns the rules of a new event.
     pub fn first_rules(&self) -> Rules {
         self.rules.apply_to(&Rules::default(), |_| false)
     }

@@ -14,7 +14,6 @@ use super::file::{self, DesiredEvent, EventFile};
 use crate::client::Client;
 use crate::{Output, api};
 
-/// One event of a season.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SeasonEvent {

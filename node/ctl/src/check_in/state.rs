@@ -145,7 +145,6 @@ impl State {
         self.bundle = Some(bundle);
     }
 
-    /// Decides a scan offline.
     pub fn decide(&self, request: &Redeem) -> Result<Verdict> {
         let Bundle { scanner, offset_ms } = self.bundle.as_ref().context("the gate has no offline bundle")?;
         let passage = passage(request, files::now_ms().saturating_add_signed(*offset_ms));

@@ -61,7 +61,6 @@ pub struct Node {
 pub(crate) struct Health {
     pub nodes: Vec<Node>,
     pub log_level: u32,
-    /// The problems that forbid a restart.
     pub problems: Vec<String>,
     groups: Vec<GroupView>,
 }

@@ -38,7 +38,6 @@ pub struct Dashboard {
 pub struct NodeRow {
     pub node_id: u64,
     pub state: String,
-    /// The number of Raft groups that the node leads.
     pub leads: u32,
     /// The number of log entries by which the node's slowest replica lags.
     pub lag: Option<u64>,

@@ -248,7 +248,6 @@ impl BoxOfficeAdmin {
         Ok(Vec::from_iter(found))
     }
 
-    /// Returns whether the sale accepted the scan.
     async fn record_scan(&self, event_id: SaleId, id: TicketId, scan: Scan) -> Answer<bool> {
         let record = Service::RecordScan { ticket: id.number, generation: id.generation, scan };
         let refusals = [Rejection::EntryRefused, Rejection::UnknownTicket, Rejection::TooMuchToKeep { max: 0 }]
@@ -287,7 +286,6 @@ impl BoxOfficeAdmin {
         Ok(Uploaded { recorded: recorded as u32, unknown: (total - recorded) as u32, conflicts })
     }
 
-    /// Lists the conflicts on all tickets.
     pub(crate) async fn all_conflicts(&self, replica: &SaleHandle) -> Answer<Vec<Conflict>> {
         let (mut all, mut next) = (Vec::new(), Some(TicketNumber::default()));
         while let Some(from) = next {
@@ -381,7 +379,6 @@ fn bundle_entry(sale: &Sale, map: &SeatMap, ticket: &Ticket) -> Listed {
     Listed { place: ticket_seat_name(map, ticket.place, ticket.last_section), ..Listed::of(sale, ticket) }
 }
 
-/// Returns a scan with the gate name under which it is recorded.
 pub(crate) fn with_gate_name(sale: &Sale, ticket: TicketNumber, mut scan: Scan) -> Scan {
     let earlier = sale.ticket_record(ticket).map_or(&[][..], |record| &record.scans);
     scan.gate = onsale_tickets::gate_name(&sale.policy().entry, earlier, &scan);

@@ -43,7 +43,6 @@ struct FindOpenOrders {
 #[derive(Serialize, Deserialize)]
 struct Found {
     order: OpenOrder,
-    /// Whether it shows unmasked personal data.
     has_personal_data: bool,
 }
 

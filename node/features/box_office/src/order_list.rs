@@ -48,7 +48,6 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     rows::routes(routes);
 }
 
-/// A resumable scan of orders.
 struct OrderScan {
     node: Arc<LocalNode>,
     list: List,

@@ -206,7 +206,6 @@ impl BoxOfficeAdmin {
     }
 }
 
-/// Returns the ID, access and limits of a key, if it is a pairing.
 fn as_pairing(key: &ApiKey) -> Option<(&str, &Access, &PairingLimits)> {
     let access = key.access.as_ref()?;
     Some((&key.key_id, access, access.pairing.as_deref()?))

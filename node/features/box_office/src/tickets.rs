@@ -26,7 +26,6 @@ pub(crate) fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     routes.add(BoxOfficeAdmin::get_scanner_key);
 }
 
-/// A verified barcode and its ticket.
 struct ValidTicket {
     payload: VerifiedCode,
     ticket: Ticket,

@@ -32,7 +32,6 @@ use crate::{EventAdmin, POLICY_STEP, RULES_STEP};
 /// Stands for the partner in a change that concerns all of them.
 const NO_PARTNER: u32 = 0;
 
-/// What an invitation covers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Scope {
     Event,

@@ -79,7 +79,6 @@ impl EventAdmin {
         sales.iter().map(|it| SaleId(it.sale_id)).collect()
     }
 
-    /// Returns an idempotency key for one attempt.
     fn attempt_key(&self) -> Result<IdempotencyKey, Problem> {
         let nonce = u64::from_le_bytes(random().map_err(internal)?);
         Ok(timed_key(self.node.confirmed_ms(), nonce))

@@ -59,7 +59,6 @@ pub(crate) fn is_in_future(node: &LocalNode, day: Date) -> bool {
     day.duration_since(today(node)).as_hours() > 4 * 24
 }
 
-/// Returns the date in UTC.
 pub(crate) fn today(node: &LocalNode) -> Date {
     let now = Timestamp::from_millisecond(node.now_ms() as i64).unwrap_or_default();
     TimeZone::UTC.to_datetime(now).date()

@@ -78,7 +78,6 @@ pub fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     till::takings::routes(routes);
 }
 
-/// Returns the event's currency and its number of decimals.
 fn currency(sale: &onsale_domain::Sale) -> (String, u8) {
     sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals)).unwrap_or_default()
 }

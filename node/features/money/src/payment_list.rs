@@ -10,7 +10,6 @@ use onsale_api::text::id_text;
 use onsale_core::orders::{Charge, ChargeDisposition, OutsideKind, Payment, Stage};
 use onsale_domain::Sale;
 
-/// The most rows in a list.
 pub const ROWS_MAX: usize = 1_000;
 /// The most refused payments in a list.
 const REFUSED_MAX: usize = 20;

@@ -47,7 +47,6 @@ impl MoneyAdmin {
         Ok(())
     }
 
-    /// Lists the unmatched payments for one event ID, or for all.
     pub fn unmatched_payments(&self, event_id: Option<SaleId>) -> Payments {
         let map = self.node.map();
         let mut orders = BTreeMap::<_, Vec<(&UnmatchedId, &UnmatchedPayment)>>::new();

@@ -28,7 +28,6 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 #[derive(Serialize, Deserialize)]
 struct CountIssues {}
 
-/// The numbers of an event's issues.
 #[derive(Default, Serialize, Deserialize)]
 struct Issues {
     totals: Counts,

@@ -6,7 +6,6 @@ use onsale_map::{GroupId, ROOT_GROUP};
 
 use crate::PlatformAdmin;
 
-/// The numbers of a group's voters.
 struct Voters {
     total: usize,
     reachable: usize,

@@ -46,7 +46,6 @@ pub enum DateStyle {
     Weekday,
 }
 
-/// The formatters of one locale.
 pub(crate) struct Formats {
     pub name: String,
     /// The locale's entries in `LOCALES`.

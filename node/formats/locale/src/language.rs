@@ -219,7 +219,6 @@ impl Language {
         self.join("common.layout.comma", parts)
     }
 
-    /// Joins sentences into a paragraph.
     pub fn paragraph(&self, sentences: &[impl AsRef<str>]) -> String {
         self.join("common.layout.space", sentences)
     }

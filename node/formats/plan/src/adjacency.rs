@@ -98,7 +98,6 @@ pub(super) fn spacings(seats: &[Point]) -> Vec<f64> {
     seats.windows(2).map(|pair| distance(pair[0], pair[1])).collect()
 }
 
-/// Returns the median spacing.
 pub(super) fn pitch(spacings: impl Iterator<Item = f64>) -> Option<f64> {
     // Seats at the same position say nothing about the distance between neighbours.
     let mut spacings: Vec<f64> = spacings.filter(|spacing| *spacing > 0.0).collect();

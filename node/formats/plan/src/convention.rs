@@ -3,7 +3,6 @@
 
 use onsale_core::venue::Attributes;
 
-/// A parsed category name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CategoryName<'a> {
     /// The price category.

@@ -30,7 +30,6 @@ pub enum PlanError {
     Duplicates {
         /// The number of IDs (`seat_guid` or `uuid`) that more than one seat has.
         ids: u32,
-        /// The number of seats that have such an ID.
         seats: u32,
         /// The first duplicates, in file order.
         sample: Vec<Duplicate>,

@@ -93,7 +93,6 @@ fn seats(plan: &Plan) -> impl Iterator<Item = SeatEntry<'_>> {
     })
 }
 
-/// The number of seats that have each ID.
 type Counts<'p> = HashMap<&'p str, u32>;
 
 fn count<'p>(ids: impl Iterator<Item = &'p str>) -> Counts<'p> {

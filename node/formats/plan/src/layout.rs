@@ -9,7 +9,6 @@ use prost::Message as _;
 /// The size limit of a decompressed layout. 200,000 seats need a tenth of it.
 const UNPACKED_MAX: u64 = 128 << 20;
 
-/// An error from decoding a stored layout.
 #[derive(Debug, thiserror::Error)]
 pub enum LayoutError {
     #[error("cannot decompress the layout")]

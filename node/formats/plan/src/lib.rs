@@ -72,7 +72,6 @@ pub const BOWL: &[u8] = include_bytes!("../assets/plans/bowl.json");
 /// A theatre of some 600 seats; equals `theatre()`.
 pub const THEATRE: &[u8] = include_bytes!("../assets/plans/theatre.json");
 
-/// Options for importing a plan.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Whether to replace duplicate seat IDs instead of rejecting the plan.
@@ -104,7 +103,6 @@ impl Default for Options {
     }
 }
 
-/// The result of a successful import.
 #[derive(Clone, Debug)]
 pub struct Imported {
     pub venue: Venue,
@@ -114,7 +112,6 @@ pub struct Imported {
     pub report: Report,
 }
 
-/// Imports a plan from JSON.
 pub fn read(bytes: &[u8], options: &Options) -> Result<Imported, PlanError> {
     let (mut plan, mut warnings) = parse::parse(bytes, options.seats_max)?;
     wheelchairs::resolve(&mut plan, &mut warnings, options)?;

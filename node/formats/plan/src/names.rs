@@ -52,7 +52,6 @@ pub enum NameError {
 /// Converts a name to the form in which it is compared.
 type Normaliser = fn(&str) -> String;
 
-/// Seats that match a name.
 #[derive(Clone, Copy)]
 struct Match {
     seats: SeatRange,

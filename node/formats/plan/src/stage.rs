@@ -9,7 +9,6 @@ use super::convention;
 use super::error::{PlanError, invalid};
 use super::model::{Area, Plan, Point, Zone};
 
-/// The user's choice of stage.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StageChoice {
     /// A point, in the plan's unit.
@@ -23,7 +22,6 @@ pub enum StageChoice {
 pub struct Stage {
     /// The stage's name in the plan. `None` for explicit coordinates, and for the fallback to the middle of the plan.
     pub label: Option<String>,
-    /// Whether the user chose it.
     pub is_chosen: bool,
     /// In the plan's unit.
     pub x: f64,

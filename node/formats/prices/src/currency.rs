@@ -32,7 +32,6 @@ impl Currency {
         }
     }
 
-    /// Returns a message if an amount is not a multiple of the step.
     pub(crate) fn step_error(&self, amount: i64) -> Option<Message> {
         (amount % self.step != 0)
             .then(|| onsale_units::message!("terms.step", self.format_amount(amount), self.format_amount(self.step)))

@@ -8,13 +8,11 @@ use toml::de::DeTable;
 use crate::fields::{Fields, Reader, Value};
 use crate::{ParseErrors, PriceList};
 
-/// The conditions of a price list, by table.
 const PRICE_CONDITIONS: [(&str, &[&str]); 3] = [
     ("type", &["codes", "members", "channels"]),
     ("rule", &["codes", "members", "channels", "types", "slot"]),
     ("fee", &["channels", "types"]),
 ];
-/// The conditions of a policy, by table.
 const POLICY_CONDITIONS: [(&str, &[&str]); 4] = [
     ("entry", &["types", "sections", "doors", "weekdays"]),
     ("batch", &["channels"]),
@@ -33,7 +31,6 @@ pub(crate) fn has_empty_value(fields: &mut Fields<'_, '_>, keys: &[&'static str]
 }
 
 impl PriceList {
-    /// Returns whether the source of a price list has an empty condition.
     pub fn has_empty_condition(source: &str) -> bool {
         check(source, &PRICE_CONDITIONS).is_err()
     }

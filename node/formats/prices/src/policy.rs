@@ -224,7 +224,6 @@ impl Parser<'_> {
         })
     }
 
-    /// Reads an optional single table.
     fn table<T>(
         &mut self,
         value: Option<&Value<'_>>,
@@ -273,7 +272,6 @@ impl Parser<'_> {
         Some(allowed[usize::from(at)].1)
     }
 
-    /// Returns the indices of the sections that a list names.
     fn section_indices(&mut self, value: Option<&Value<'_>>) -> Vec<u16> {
         self.sections.find_all(value, &mut self.reader)
     }

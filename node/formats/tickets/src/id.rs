@@ -32,7 +32,6 @@ impl TicketId {
         (order.0 & FINGERPRINT_MASK) as u32
     }
 
-    /// Returns whether the fingerprint matches this order.
     pub fn matches_order(&self, order: onsale_core::ids::OrderId) -> bool {
         self.fingerprint == TicketId::fingerprint(order)
     }

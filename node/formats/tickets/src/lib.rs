@@ -120,7 +120,6 @@ impl EventKey {
         Rotating::new(ticket, self.derived().rotating)
     }
 
-    /// Verifies a static or rotating code at `now_ms`.
     pub fn verify(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
         self.code_keys().verify(code, now_ms, 0)
     }

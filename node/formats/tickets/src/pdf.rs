@@ -51,7 +51,6 @@ const COMPACT: Settings = Settings { pretty: false };
 const CACHED_FOOTERS_MAX: usize = 32;
 const CACHED_LOGOS_MAX: usize = 32;
 
-/// The tickets of one order.
 #[derive(Clone, Default)]
 pub struct Document<'a> {
     pub language: &'a str,

@@ -6,7 +6,6 @@ use sha1::Sha1;
 
 use super::{CodeError, TicketId};
 
-/// The lifetime of a password.
 pub const PERIOD_S: u64 = 15;
 pub const DIGITS: u32 = 8;
 /// A code's timestamp may be this far in the past, or in the future if the phone's clock is fast.

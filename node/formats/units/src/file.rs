@@ -80,7 +80,6 @@ impl fmt::Display for NotText {
 
 impl std::error::Error for NotText {}
 
-/// Returns the number of the first line that has a character, or else of the last line.
 pub fn first_line_with(text: &str, character: char) -> usize {
     text.split(character).next().unwrap_or_default().split('\n').count()
 }

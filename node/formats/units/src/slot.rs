@@ -26,7 +26,6 @@ impl SlotStart {
         names.iter().map(|name| SlotStart::from_name(name.as_ref())).collect()
     }
 
-    /// Returns the name of the slot's section.
     pub fn name(&self) -> String {
         format!("{} {}", self.product, self.start.strftime(FORMAT)).trim_start().to_owned()
     }

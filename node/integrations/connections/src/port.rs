@@ -6,7 +6,6 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// A higher limit is treated as this one, because memory would run out first.
 const FILES_MAX: u64 = 1 << 20;
 
-/// A kind of listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Port {
     Partners,

@@ -96,7 +96,6 @@ pub trait Account: Send + Sync {
     }
 }
 
-/// The immutable details of a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PaymentTerms {
     pub id: PaymentId,
@@ -132,7 +131,6 @@ pub enum NextAction {
     Ended,
 }
 
-/// The content of a verified webhook.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WebhookEvent {
     Status(PaymentStatus),

@@ -8,16 +8,13 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
 
-/// The path of the payment page.
 pub const PAGE: &str = "/pay";
 /// The path for querying and closing payments: `…/{payment}` and `…/{payment}/close`.
 pub const PAYMENTS: &str = "/v1/payments";
-/// The path to which refunds are posted.
 pub const REFUNDS: &str = "/v1/refunds";
 /// The path that answers a [`ChangesQuery`] with a [`ChangesPage`].
 pub const CHANGES: &str = "/v1/changes";
 
-/// The parameters of a payment page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PaymentRequest {
     pub payment: String,
@@ -78,7 +75,6 @@ pub struct PaymentStatus {
     pub refusal: Option<String>,
 }
 
-/// A captured payment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charge {
     pub id: String,

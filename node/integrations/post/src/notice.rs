@@ -119,7 +119,6 @@ pub enum IssueReason {
     Gift,
 }
 
-/// The change to a rescheduled event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum EventChange {
     #[default]

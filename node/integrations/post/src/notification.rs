@@ -46,7 +46,6 @@ pub trait Adapter: Send + Sync {
     }
 }
 
-/// One message to one destination.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notification {
     /// The idempotency key, the same on every attempt. Webhooks need visible ASCII.

@@ -38,14 +38,12 @@ impl Adapter for Webhook {
     }
 }
 
-/// The contents of one request.
 pub(crate) struct Signed {
     pub headers: [(&'static str, String); 4],
     pub body: Vec<u8>,
 }
 
 impl Signed {
-    /// Signs a notification with each of the keys.
     pub(crate) fn new(notification: &Notification, carries: PayloadKind, keys: &[Key]) -> Result<Self, DeliveryError> {
         if !notification.id.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err(DeliveryError::refused("the notification's ID is not visible ASCII"));

@@ -8,7 +8,6 @@ use crate::join::Entry;
 use crate::time::DAY_MS;
 use crate::{DifferenceKind, Kind, Movement, Order, Row, RowKind, money};
 
-/// The kind of a difference and its description.
 pub type Finding = (DifferenceKind, String);
 
 pub enum Verdict<'a> {

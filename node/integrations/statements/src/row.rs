@@ -27,7 +27,6 @@ pub enum Item {
     },
 }
 
-/// One transaction in a statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Row {
     /// The line in the file, counted from 1.

@@ -156,7 +156,6 @@ fn backtick_values<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
     cells
 }
 
-/// Returns the name of a column in the form in which names are compared.
 pub(crate) fn normalize_column(name: &str) -> String {
     Vec::from_iter(name.trim_start_matches('`').split_whitespace())
         .join("_")

@@ -30,7 +30,6 @@ pub fn booked_at_ms(name: &str) -> Option<u64> {
     jiff::tz::Offset::UTC.to_timestamp(noon).ok()?.as_millisecond().try_into().ok()
 }
 
-/// Returns the day on which the bank booked a row.
 pub fn day_of(row: &Row) -> Date {
     date_of(time::local_day(row.at_ms, row.offset_s) as i64)
 }

@@ -30,11 +30,9 @@ pub struct PemPair {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
-    /// A node, as it authenticates to other nodes.
     Node(u64),
     /// A node's server, which clients reach under one of these host names or addresses.
     Hosts(Vec<String>),
-    /// The holder of an API key.
     Key(String),
 }
 
@@ -57,7 +55,6 @@ impl From<rcgen::Error> for IssueError {
     }
 }
 
-/// The kind of certificates that a CA signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CaKind {
     Nodes,

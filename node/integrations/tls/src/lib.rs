@@ -31,7 +31,6 @@ use rustls::crypto::CryptoProvider;
 use self::directory::{Certificates, Expiry, Files, LoadError, TlsSettings};
 use self::net::{Target, TlsNet};
 
-/// Returns the crypto provider for all TLS connections.
 #[allow(deprecated)] // ring lacks post-quantum key exchange, but the alternative is a C library.
 pub fn cryptography() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())

@@ -20,9 +20,7 @@ pub struct Name {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Owner {
-    /// The CA for nodes.
     Nodes,
-    /// The CA for API callers.
     Callers,
     Node(u64),
     /// The ID of an API key. The certificate has that key's permissions, and stops working when the key does.
@@ -58,7 +56,6 @@ impl Name {
     }
 }
 
-/// Returns the identity that a verified certificate proves.
 pub fn identity(certificate: &CertificateDer<'_>) -> ClientIdentity {
     match Name::of(certificate).map(|name| name.owner) {
         Some(Owner::Node(id)) => ClientIdentity::Node(id),

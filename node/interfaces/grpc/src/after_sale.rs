@@ -139,7 +139,6 @@ fn get_case(
     })
 }
 
-/// The rpcs of `AfterSaleService`.
 impl AfterSale {
     pub async fn quote_return(
         &self,

@@ -36,7 +36,6 @@ pub(crate) struct Baskets {
     seat_maps: SeatMaps,
 }
 
-/// The rpcs of `BasketService`.
 impl Baskets {
     pub async fn start_basket_payment(
         &self,

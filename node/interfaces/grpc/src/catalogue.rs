@@ -51,7 +51,6 @@ impl Catalogue {
     }
 }
 
-/// The rpcs of `CatalogueService`.
 impl Catalogue {
     pub async fn get_offer(&self, request: Request<GetOfferRequest>) -> Result<GetOfferResponse, Status> {
         crate::offer::get(&self.port, &self.seat_maps, request).await

@@ -21,12 +21,10 @@ type Reply<'a, T> = BoxFuture<'a, Result<T, Status>>;
 type Messages<M> = BoxStream<'static, Result<M, Status>>;
 type Responses = Either<stream::Iter<std::iter::Once<Result<Outgoing, Status>>>, Messages<Outgoing>>;
 
-/// Converts the response of a unary rpc.
 pub(crate) fn unary(message: impl Message + 'static) -> Responses {
     Either::Left(stream::iter(std::iter::once(Ok(Outgoing::new(message)))))
 }
 
-/// Converts the responses of a streaming rpc.
 pub(crate) fn streaming<M: Message + 'static>(messages: Messages<M>) -> Responses {
     Either::Right(messages.map_ok(Outgoing::new).boxed())
 }

@@ -180,13 +180,11 @@ impl Partners {
         Arc::clone(&self.shedder)
     }
 
-    /// Returns the caller that the guard has authenticated.
     fn caller(&self, request: &dyn RequestHead) -> Result<Caller, Status> {
         let caller = request.extensions().get().cloned();
         caller.ok_or_else(|| status::internal("internal error: the request was not authenticated"))
     }
 
-    /// Returns the deadline of a unary call.
     fn deadline(&self, request: &dyn RequestHead) -> Result<tokio::time::Instant, Status> {
         deadline::for_call(request.metadata(), self.config.timeout)
     }
@@ -239,7 +237,6 @@ pub enum CallCategory {
     Reporting,
 }
 
-/// The port on which a service is mounted.
 #[derive(Clone)]
 #[allow(clippy::large_enum_variant)] // A service holds only one.
 pub enum Port {

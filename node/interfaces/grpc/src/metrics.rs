@@ -142,7 +142,6 @@ impl Method {
         POLICIES.get(self.0).copied()
     }
 
-    /// Returns whether the method belongs to a partner service.
     pub(crate) fn is_partner_rpc(self) -> bool {
         self.0 < PARTNER_METHODS.len()
     }

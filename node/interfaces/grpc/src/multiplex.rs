@@ -73,7 +73,6 @@ impl MultiplexService for Multiplex {
     }
 }
 
-/// The outstanding calls of one stream.
 struct Calls {
     multiplex: Multiplex,
     caller: Caller,

@@ -23,7 +23,6 @@ const URL_BYTES_MAX: usize = 1_000;
 const OPTIONS_MAX: usize = 20;
 const OPTION_BYTES_MAX: usize = 200;
 
-/// The settings of one payment's page.
 pub struct Page {
     /// `None` for the built-in sandbox and bank transfers, which have no page.
     provider: Option<Arc<Provider>>,
@@ -89,7 +88,6 @@ impl Page {
         Ok(())
     }
 
-    /// Adds the page's URL to a pending payment.
     pub(crate) fn add_url(&self, mut payment: Payment) -> Payment {
         let order_id = payment.order_id.as_ref();
         let order = order_id.try_into().map(u128::from_be_bytes);

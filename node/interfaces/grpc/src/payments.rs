@@ -54,7 +54,6 @@ impl Payments {
     }
 }
 
-/// The rpcs of `PaymentsService`.
 impl Payments {
     pub async fn start_payment(
         &self,

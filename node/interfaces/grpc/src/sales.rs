@@ -177,7 +177,6 @@ pub(crate) fn id_or_key(id: bytes::Bytes, key: bytes::Bytes) -> bytes::Bytes {
     if id.is_empty() { key } else { id }
 }
 
-/// The rpcs of `SalesService`.
 impl Sales {
     pub async fn watch_orders(&self, request: Request<WatchOrdersRequest>) -> Result<orders::Orders, Status> {
         orders::watch(&self.port, request).await

@@ -111,7 +111,6 @@ impl Seasons {
     }
 }
 
-/// The rpcs of `SeasonService`.
 impl Seasons {
     pub async fn confirm_season(
         &self,

@@ -130,7 +130,6 @@ fn partner_service_names() -> BTreeSet<&'static str> {
     onsale_proto::PARTNER_METHODS.iter().filter_map(|method| method.path.split('/').nth(1)).collect()
 }
 
-/// Returns the services that reflection lists.
 fn service_names() -> BTreeSet<&'static str> {
     let standard =
         ["grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"];

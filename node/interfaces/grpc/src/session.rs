@@ -103,7 +103,6 @@ impl SessionService for Sessions {
     }
 }
 
-/// One partner's stream.
 pub struct Session {
     partners: Partners,
     admission: Admission,

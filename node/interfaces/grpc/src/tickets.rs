@@ -286,7 +286,6 @@ fn ticket_message(
     }
 }
 
-/// The rpcs of `TicketsService`.
 impl Tickets {
     pub async fn get_tickets(&self, request: Request<GetTicketsRequest>) -> Result<GetTicketsResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;

@@ -48,7 +48,6 @@ use crate::reads::{self, Consistency, Location};
 use crate::stream_end::partner_stream_end;
 use crate::{CallCategory, Partners, contacts, deadline, peer, status, unary};
 
-/// The maximum number of visitors in one request.
 pub(crate) const VISITORS_MAX: usize = 1000;
 
 /// A batch yields to other tasks after verifying this many tokens, which take about 50 microseconds each.
@@ -122,7 +121,6 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
     violations.finish(sizes).map_err(status::bad_request)
 }
 
-/// The rpcs of `AdmissionService`.
 impl Admission {
     pub async fn join(&self, request: Request<JoinRequest>) -> Result<JoinResponse, Status> {
         let partners = self.partners()?;

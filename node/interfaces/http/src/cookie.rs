@@ -10,7 +10,6 @@ use onsale_platform::Subjects;
 /// `SameSite` ignores ports.
 const CONSOLE_HEADER: &str = "x-onsale-console";
 
-/// Returns the token in this cluster's cookie.
 pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Subjects) -> Option<&'r str> {
     // Another application's cookie on this host may not be valid UTF-8.
     let cookies = request.headers().get_all(COOKIE).flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));

@@ -72,7 +72,6 @@ pub struct Settings {
     pub tls: Option<Arc<Tls>>,
 }
 
-/// The running server.
 pub struct Http {
     pub address: SocketAddr,
     handle: ServerHandle,

@@ -4,7 +4,6 @@ use actix_web::HttpRequest;
 use actix_web::http::Method;
 use onsale_api::operation::Policy;
 
-/// The policies of one path, by method.
 pub(crate) struct Policies(pub Vec<(Method, Option<Policy>)>);
 
 /// Returns the policy of the operation that a request matched, if it needs a key.

@@ -42,7 +42,6 @@ fn parse(hop: &[u8]) -> Option<IpAddr> {
     hop.parse().ok().or_else(|| Some(hop.parse::<SocketAddr>().ok()?.ip()))
 }
 
-/// The number of open connections of each client.
 #[derive(Default)]
 pub struct OpenConnections(Mutex<HashMap<[u8; 16], u32>>);
 

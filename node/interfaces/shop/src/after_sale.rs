@@ -40,7 +40,6 @@ pub fn routes(routes: &mut Routes) {
     routes.get("/deal/{token}", deal::outcome);
 }
 
-/// A request to change an order.
 struct OrderChange<'a> {
     cx: &'a Context,
     event_id: u64,

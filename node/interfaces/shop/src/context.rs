@@ -85,7 +85,6 @@ impl Context {
         self.param(name).parse().map_err(|_| Error::NotFound)
     }
 
-    /// Returns the path, including the language.
     pub fn path(&self) -> &str {
         self.request.uri.path()
     }
@@ -107,7 +106,6 @@ impl Context {
         self.request.is_post
     }
 
-    /// Returns the client's address as a key for limits.
     pub(crate) fn client_key(&self) -> [u8; 16] {
         self.request.client
     }
@@ -224,7 +222,6 @@ impl Context {
         self.set_cookie(name, "", Some(Duration::ZERO));
     }
 
-    /// Seals a value into a session cookie.
     pub fn set_sealed_cookie(&self, name: &str, value: &impl Serialize) {
         self.set_cookie(name, &self.seal(name, value), None);
     }

@@ -36,7 +36,6 @@ pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
-/// Performs the TLS handshake of a new connection.
 pub type Handshake =
     Arc<dyn Fn(Admitted<TcpStream>) -> BoxFuture<'static, io::Result<Box<dyn Connection>>> + Send + Sync>;
 

@@ -25,7 +25,6 @@ pub struct Picker<'a> {
     pub viewer: Option<offer::Viewer>,
     /// The full path of the page, to which the form posts. It may have a query.
     pub url: &'a str,
-    /// The button's text.
     pub submit: &'a str,
     /// The buyer must choose exactly this many seats.
     pub quantity: Option<u32>,

@@ -53,7 +53,6 @@ impl Response {
         Response::new("application/json", value.to_string())
     }
 
-    /// Redirects to a full path or URL.
     pub fn redirect(url: &str) -> Response {
         Response::default().status(303).header("location", url)
     }
@@ -104,7 +103,6 @@ impl Response {
         self.header("content-disposition", &format!("attachment; filename=\"{name}\""))
     }
 
-    /// Finishes a response for one visitor.
     pub(crate) fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
         // A response without its own caching rule is personal, so keep it out of search engines.
         if !self.headers.contains_key(header::CACHE_CONTROL) {

@@ -244,7 +244,6 @@ async fn connect(in_process: mpsc::Sender<InboundConnection>) -> io::Result<Box<
     Ok(Box::new(client))
 }
 
-/// Performs the TLS handshake, if TLS is on.
 async fn accept(tls: Option<Arc<Tls>>, stream: impl Io) -> io::Result<InboundConnection> {
     match tls {
         Some(tls) => tls.accept(Listener::Http, InboundConnection::plain(stream)).await,

@@ -12,7 +12,6 @@ use onsale_map::ApiKey;
 use crate::LocalNode;
 
 impl LocalNode {
-    /// Returns the agent for which the caller works, if any.
     pub fn agent_of(&self, caller: &Caller) -> Option<u32> {
         // A caller may have lost its key since, or have no partner while it lacks a second factor.
         let map = self.map();

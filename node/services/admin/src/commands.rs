@@ -38,7 +38,6 @@ pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
     IdempotencyKey(key.0 ^ u128::from(step) << 56 ^ 0x005e_71ce_0ff1_ce00)
 }
 
-/// Returns the partner and channel under which the caller sells.
 pub fn seller(caller: &Caller) -> (PartnerId, ChannelId) {
     caller.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
 }

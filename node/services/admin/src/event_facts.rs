@@ -12,7 +12,6 @@ use onsale_reports::EventFacts;
 
 use crate::LocalNode;
 
-/// The number of orders in one read.
 pub const PAGE_SIZE: u32 = 500;
 
 impl LocalNode {

@@ -60,7 +60,6 @@ where
     type Work = W;
 }
 
-/// Collects the routes of the subject `S`.
 pub struct Routes<'m, S> {
     subject: &'m Arc<S>,
     node: &'m LocalNode,

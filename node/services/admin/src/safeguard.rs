@@ -72,7 +72,6 @@ impl Requester {
     }
 }
 
-/// The values of a destination that a write changes.
 #[derive(Default)]
 pub struct DestinationChange {
     /// A key of the table `destination` in the language files.

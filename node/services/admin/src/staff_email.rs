@@ -27,7 +27,6 @@ pub struct StaffEmail {
     pub language: String,
     /// A table of the language files, with `title`, `text`, and `button` if there is a link.
     pub occasion: &'static str,
-    /// The values of the placeholders in `text`.
     pub values: Vec<(&'static str, String)>,
     pub link: String,
     /// The link gives more rights than an organiser has, so it must not pass through an organiser's server.

@@ -135,7 +135,6 @@ impl AuditLog {
     }
 }
 
-/// Returns the event ID in a log's name.
 pub fn event_of(name: &str) -> Option<SaleId> {
     name.strip_prefix("event/")?.split('/').next()?.parse().ok()
 }

@@ -31,7 +31,6 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 /// The maximum number of lines in a checkpoint, including its signatures.
 const NOTE_LINES_MAX: usize = 104;
 
-/// A checkpoint that the user saved earlier.
 pub struct SavedCheckpoint {
     /// The name to use in error messages.
     pub name: String,

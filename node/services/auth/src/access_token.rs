@@ -51,7 +51,6 @@ pub struct AccessClaims {
     pub ends_ms: u64,
     /// When the password or key was last presented, in Unix milliseconds.
     pub authenticated_ms: u64,
-    /// Whether this is a person's console session.
     pub is_console: bool,
     digest: String,
     issued_s: u64,

@@ -44,7 +44,6 @@ pub trait Keys: Send + Sync + 'static {
         false
     }
 
-    /// Returns the keys that sign access tokens.
     fn signing_keys(&self) -> Vec<PassKey> {
         Vec::new()
     }

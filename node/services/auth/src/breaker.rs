@@ -118,7 +118,6 @@ impl Breaker {
         self.read(|state| Some(state.current())).unwrap_or(BreakerState::Closed)
     }
 
-    /// Returns the number of consecutive failures.
     pub fn failures(&self) -> u32 {
         self.read(State::failures)
     }

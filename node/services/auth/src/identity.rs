@@ -26,7 +26,6 @@ pub struct KeyRecord {
 }
 
 impl KeyRecord {
-    /// Creates a partner's key that never expires.
     pub fn of_partner(partner: PartnerRecord, salt: Vec<u8>, hash: Vec<u8>) -> KeyRecord {
         KeyRecord {
             partner: Some(partner),

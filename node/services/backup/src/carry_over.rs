@@ -54,7 +54,6 @@ pub struct CarriedOver {
     pub gap: Vec<Line>,
     /// The data from which `orders reinstate` reapplies those changes, for each event.
     pub recordings: Vec<Recorded>,
-    /// Messages for the operator.
     pub notes: Vec<String>,
     /// Those of the notes that ask for a decision, each with its event.
     pub decisions: Vec<(SaleId, String)>,

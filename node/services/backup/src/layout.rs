@@ -89,7 +89,6 @@ pub struct Mark {
     pub as_of_ms: u64,
 }
 
-/// An object in a group's directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Object {
     Chunk(Chunk),
@@ -98,7 +97,6 @@ pub enum Object {
 }
 
 impl Object {
-    /// Returns its name in the store.
     pub fn name(self, group: GroupId) -> String {
         format!("{}/{}", group_dir(group), self.file_name())
     }
@@ -140,7 +138,6 @@ pub fn group_of(dir: &str) -> Option<GroupId> {
     dir.strip_prefix("group-")?.parse().ok()
 }
 
-/// Encodes a message as the content of the object `name`.
 pub fn encode(name: &str, message: &impl Message) -> Bytes {
     let body = message.encode_to_vec();
     let checksum = checksum(name, &body).to_le_bytes();

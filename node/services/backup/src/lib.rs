@@ -88,7 +88,6 @@ pub fn now_ms() -> u64 {
     SystemWallClock.now_ms()
 }
 
-/// Formats Unix milliseconds for display.
 fn format_time(unix_ms: u64) -> String {
     onsale_api::timestamp::format(unix_ms.min(onsale_core::bounds::TIME_MAX_MS) as i64)
 }

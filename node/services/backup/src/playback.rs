@@ -36,7 +36,6 @@ pub struct Playback {
     /// The index of the last entry or snapshot that the machine was given.
     pub index: u64,
     pub entries: u64,
-    /// The number of digests that were verified.
     pub digests: u64,
 }
 

@@ -46,7 +46,6 @@ impl Backup {
         Backup::newest(&Store::at(from)?)
     }
 
-    /// Lists the backup in a store.
     pub fn of(store: Store) -> Result<Backup> {
         // The claim is optional here, because it is the first object that a bucket's lifecycle rule deletes.
         let is_backup = store.get(layout::CLUSTER)?.is_some() || crate::claim::has_data(&store)?;

@@ -75,7 +75,6 @@ pub struct Outcome {
     rejoining: Option<Vec<u64>>,
 }
 
-/// Restores a backup into an empty directory.
 pub async fn restore(backup: &Backup, options: &Options, dir: &Path) -> Result<Restored> {
     Ok(restore_in_detail(backup, options, dir).await?.restored)
 }

@@ -5,7 +5,6 @@ use onsale_domain::sale::after_sale::{EventStatus, Reversal, ReversalReason};
 use onsale_post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
-/// Returns whether a kind of destination is notified of a reversal.
 pub(crate) fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
     match carries {
         PayloadKind::Orders => true,

@@ -28,7 +28,6 @@ pub enum CallOutcome {
 pub const NO_LEADER: u16 = FailureReason::NoLeader as u16;
 pub const BUSY: u16 = FailureReason::Busy as u16;
 
-/// A packed answer with its parsed header.
 #[derive(Clone, Copy, Debug)]
 pub struct PackedAnswer<'a> {
     pub call_id: u32,

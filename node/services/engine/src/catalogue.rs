@@ -223,7 +223,6 @@ pub fn event_from_entry(entry: EventEntry) -> Event {
     }
 }
 
-/// Returns an event with its listing and its sale's summary.
 pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
     // Publishing an event that nobody has described leaves a listing without content.
     let listing = entry.listing.as_deref().map(listing).filter(|it| *it != Listing::default());

@@ -21,7 +21,6 @@ use siphasher::sip::SipHasher24;
 
 use self::canary::Canary;
 
-/// A buyer or visitor at an event.
 #[derive(Clone, Copy, Debug)]
 pub struct Buyer {
     pub event: SaleId,

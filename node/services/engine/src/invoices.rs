@@ -57,7 +57,6 @@ struct Progress {
     has_failed: bool,
 }
 
-/// Returns the last day on which a document is kept.
 pub fn kept_until(document: &Document) -> String {
     format!("{}-12-31", document.day / 10_000 + KEEP_YEARS)
 }

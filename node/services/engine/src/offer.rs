@@ -45,7 +45,6 @@ pub struct Offer {
     buyer: PurchaseOptions,
 }
 
-/// One ticket to be priced.
 #[derive(Clone, Copy)]
 struct SingleTicket<'a> {
     kind: &'a TicketType,

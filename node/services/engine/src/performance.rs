@@ -118,7 +118,6 @@ impl Performance {
         language.ticket_type(tag, id, &names, &|id| self.translate(id, tag).to_owned())
     }
 
-    /// Returns the venue's address, or else its city.
     pub fn address_or_city(&self, language: &str) -> &str {
         match &self.listing {
             Some(listing) if self.address.is_empty() => self.translate(&listing.city, language),

@@ -43,7 +43,6 @@ const LOG_TARGET: &str = "onsale::privacy_search";
 /// The partner ID of in-house sales. Its subjects are unique only within an organiser.
 const IN_HOUSE: PartnerId = PartnerId(0);
 
-/// The number of events queried concurrently.
 pub const CONCURRENT_EVENTS: usize = 32;
 /// Limits on the entries and the subjects that one search may find.
 const ENTRIES_MAX: usize = 20_000;

@@ -41,12 +41,10 @@ impl Profile {
         }
     }
 
-    /// Returns the message that accompanies tickets.
     pub fn message(&self, language: &str) -> &str {
         self.text(language, |text| &text.message)
     }
 
-    /// Returns the footer of every email.
     pub fn footer(&self, language: &str) -> &str {
         self.text(language, |text| &text.footer)
     }

@@ -68,7 +68,6 @@ pub struct Provider {
     key: Key,
     secret: String,
     units: Units,
-    /// The timeout for calls to a sandbox.
     timeout: Duration,
     /// `None` for a sandbox.
     real: Option<Arc<LiveAccount>>,

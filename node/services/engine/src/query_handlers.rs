@@ -102,7 +102,6 @@ where
 
 pub(crate) type AnyPart = Box<dyn Any + Send>;
 
-/// A [`Query`] without its type.
 pub(crate) trait AnyQuery: Any + Send + Sync {
     fn name(&self) -> &'static str;
     fn events_per_call(&self) -> usize;

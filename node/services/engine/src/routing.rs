@@ -20,7 +20,6 @@ use crate::gateway::PeerChannel;
 use crate::privacy::MasterKeyFile;
 use crate::query_handlers::Handlers;
 
-/// An event's entry in the cluster map.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventEntry {
     pub sale: SaleId,
@@ -52,7 +51,6 @@ pub trait Router: Send + Sync + 'static {
     fn event(&self, sale: SaleId) -> Option<EventEntry>;
     /// Returns up to `count` events with IDs above `after`, in order.
     fn events_after(&self, after: SaleId, count: usize) -> Vec<EventEntry>;
-    /// Returns the local replica.
     fn replica(&self, sale: SaleId) -> Option<SaleHandle>;
     /// Returns the local replica of an event or an organiser.
     fn actor(&self, id: SaleId) -> Option<SaleHandle> {
@@ -76,7 +74,6 @@ pub trait Router: Send + Sync + 'static {
     fn customers(&self) -> Option<Arc<dyn CustomerService>> {
         None
     }
-    /// Returns the queries that this node answers.
     fn query_handlers(&self) -> Option<&Handlers> {
         None
     }

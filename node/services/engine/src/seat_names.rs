@@ -34,7 +34,6 @@ pub struct SeatNames {
 }
 
 impl SeatNames {
-    /// Returns the names of `seats` in a packed layout.
     pub fn of(&self, layout: &[u8], seats: &SeatRuns) -> Result<Vec<NamedSeats>, LayoutError> {
         Ok(names_of(&*self.map(layout)?, seats))
     }
@@ -134,7 +133,6 @@ pub fn ticket_seat_name(map: &SeatMap, head: SeatRef, last_section: u16) -> Stri
     }
 }
 
-/// Returns one name for the sections of a trip's first and last leg.
 pub fn trip_section_name(first: &str, last: &str) -> String {
     onsale_locale::names::trip_section(first, last)
 }

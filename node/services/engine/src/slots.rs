@@ -33,7 +33,6 @@ impl<'a> Calendar<'a> {
         [before, within, after]
     }
 
-    /// Groups sorted slots by day.
     pub fn days(&self, mut slots: &'a [Slot]) -> Vec<(Date, &'a [Slot])> {
         let mut days = Vec::new();
         while let Some(day) = slots.first().map(|it| self.day_of(it)) {

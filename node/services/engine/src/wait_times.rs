@@ -63,7 +63,6 @@ struct Sample {
     next_sample_at: Instant,
 }
 
-/// The wait that was quoted to a visitor.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Quote {
     visitor: Visitor,

@@ -32,7 +32,6 @@ const SKIP_IF_SET: &str = "skip_if_set";
 pub(crate) const SKIP: &str = "skip";
 const VALID: &str = "valid";
 
-/// How to read a file.
 pub(crate) struct Source<'a> {
     pub kind: Kind,
     pub fields: &'a [Field],
@@ -209,7 +208,6 @@ impl Columns {
         }
     }
 
-    /// Returns the meaning that a person has given to a row's value.
     pub(crate) fn chosen_meaning(&self, row: &Row<'_>, field: &str) -> Option<&str> {
         self.mapping.meaning(self.table.column(field)?, unless_blank(row.text(field)))
     }

@@ -45,7 +45,6 @@ pub struct File {
     accepted: BTreeMap<u32, Option<SaleId>>,
 }
 
-/// What to do with a valid row.
 enum RowAction {
     /// Import it into the event that matches its date, or into all selected events if `None`.
     Import(Option<SaleId>),
@@ -112,7 +111,6 @@ impl File {
         self.performances.iter().filter(is_used).cloned().collect()
     }
 
-    /// Returns the keys that the file's codes have as gift cards.
     pub fn card_keys(&self) -> Vec<u128> {
         self.rows().filter_map(|(row, _)| crate::cells::code(&row, "code").ok()).map(card_key).collect()
     }

@@ -243,7 +243,6 @@ impl Theatre {
     }
 }
 
-/// Returns the query for an import of this kind.
 fn kind(kind: &str) -> Value {
     json!({ "kind": kind })
 }

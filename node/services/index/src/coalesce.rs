@@ -40,7 +40,6 @@ pub(super) enum Outcome {
     Mismatch,
 }
 
-/// The writes that result from a drain.
 pub(super) struct Writes {
     /// The writes that the other fields do not cover.
     pub batch: Batch,

@@ -50,7 +50,6 @@ struct Page {
     entries: usize,
 }
 
-/// An entry in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Entry {
     Insert(Row),

@@ -250,5 +250,4 @@ fn load_watermarks(store: &dyn IndexStore) -> Result<HashMap<u64, Watermark>, St
     Ok(watermarks)
 }
 
-/// Watermarks by sale ID.
 pub(super) type Watermarks = BTreeMap<u64, Watermark>;

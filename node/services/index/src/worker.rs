@@ -62,7 +62,6 @@ pub struct Worker {
     rebuild_at: BTreeMap<u64, u64>,
     rebuilding: Option<Rebuild>,
     backoffs: HashMap<u64, Backoff>,
-    /// Each sale's revision at the last comparison.
     last_revisions: HashMap<u64, u64>,
     /// The last sale ID compared, or 0 to start from the beginning.
     compare_cursor: u64,

@@ -59,7 +59,6 @@ pub struct OrderFacts {
     pub scans: Vec<(u16, Vec<Scan>)>,
     /// Whether the order stands for seats that were assigned to an offline box office.
     pub is_lease: bool,
-    /// The amount refunded.
     pub returned: i64,
     /// The money retained for tickets that were returned or voided.
     pub kept: i64,

@@ -188,12 +188,10 @@ impl Charge {
 }
 
 impl Payment {
-    /// Returns whether a refund waits for staff.
     pub fn has_stopped_refund(&self) -> bool {
         self.charges.iter().any(|it| it.stopped_refunds().next().is_some())
     }
 
-    /// Returns the charge that paid for the order.
     pub fn paying_charge(&self) -> Option<&Charge> {
         self.charges.iter().find(|charge| charge.disposition == ChargeDisposition::Pays)
     }

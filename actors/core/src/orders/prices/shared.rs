@@ -108,7 +108,6 @@ impl Prices {
         demand
     }
 
-    /// Returns the rules of a list that have a shared budget.
     pub fn shared_budgets(&self, list: &List) -> Vec<u8> {
         let budgeted =
             self.shared.terms.iter().filter(|it| it.budget.is_some() && it.target.audience_in(list).is_some());

@@ -75,7 +75,6 @@ impl RuleUsage {
         })
     }
 
-    /// Counts a forfeit, if it belongs to this rule.
     pub(super) fn add_forfeit(&mut self, forfeit: &Forfeit) {
         if self.is_for(&forfeit.rule) {
             self.tickets = self.tickets.saturating_add(forfeit.tickets);

@@ -79,7 +79,6 @@ impl SeatFilter<'_> {
 }
 
 impl Seats {
-    /// Returns whether a seat matches the filter's class and categories.
     pub(crate) fn matches(&self, filter: &SeatFilter<'_>, seat: SeatRef) -> bool {
         let stretch = self.layout.locate(seat).map(|(stretch, _)| stretch);
         let group = stretch.and_then(|stretch| self.layout.groups.get(stretch.group as usize));

@@ -46,14 +46,12 @@ struct Run {
 /// A candidate position for one piece within a run.
 #[derive(Clone, Copy, Debug)]
 struct Placement {
-    /// Index of its run.
     run: usize,
     /// 0 if the pieces may be in different sections.
     section: u16,
     start: u16,
     size: u16,
     centre: (i64, i64),
-    /// The total cost of its seats.
     cost: u64,
 }
 
@@ -77,7 +75,6 @@ struct Arrangement {
     cost: u64,
     /// The greatest distance from the anchor to another piece.
     separation: u64,
-    /// The width of a seat at the anchor.
     seat_width: u64,
 }
 
@@ -225,7 +222,6 @@ impl Seats {
         best
     }
 
-    /// Returns the matching available runs of at least `size` seats.
     fn runs_of_at_least(&mut self, filter: &SeatFilter<'_>, size: u16) -> Vec<Run> {
         self.finder.refresh(&self.layout, &self.words, LONGEST_RUN_TREE);
         let mut found = Vec::new();

@@ -20,7 +20,6 @@ use crate::seating::{LimitUsage, SaleContext, Seating};
 /// The maximum number of seat runs in one hold, chosen so that they fit in a response.
 const RUNS_MAX: usize = 8_000;
 
-/// The tickets that were picked for a hold.
 pub struct PickedTickets {
     pub picked: Picked,
     /// In request order. Standing places have seat 0.

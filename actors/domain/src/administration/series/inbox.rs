@@ -76,7 +76,6 @@ impl SeriesInbox {
 }
 
 impl Sale {
-    /// Returns the update that is due, with its number.
     #[inline]
     pub fn next_series_update(&self) -> Option<(u64, &SeriesUpdate)> {
         let inbox = &self.extensions.series;

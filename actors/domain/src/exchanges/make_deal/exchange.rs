@@ -16,7 +16,6 @@ use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
 use crate::sale::parts::OrderBook;
 
-/// One way to price an exchange.
 pub(super) struct Exchange {
     /// The removal of the old tickets. Its `worth` is the money that still pays for them.
     old: Removal,

@@ -33,7 +33,6 @@ pub struct DealQuote {
 /// The amounts of a resale, as shown to the seller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResaleQuote {
-    /// The asking price.
     pub price: i64,
     pub price_max: Option<i64>,
     pub price_step: i64,

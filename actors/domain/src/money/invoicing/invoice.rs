@@ -72,7 +72,6 @@ pub enum InvoiceItem {
     Tax,
 }
 
-/// The sums of one tax rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TaxSubtotal {
     pub gross: i64,

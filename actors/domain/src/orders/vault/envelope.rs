@@ -87,7 +87,6 @@ impl Envelope {
     /// The length of a wrapped key with its nonce and authentication tag.
     pub const WRAPPED_BYTES: usize = 60;
 
-    /// Returns the ID of the master key that opens the envelope.
     pub fn key_id(&self) -> u64 {
         let suffix = self.key.get(Self::WRAPPED_BYTES..);
         suffix.and_then(|id| id.try_into().ok()).map_or(self.master, u64::from_le_bytes)

@@ -87,7 +87,6 @@ impl Seats<'_> {
     }
 }
 
-/// Checks that the offer has each place of the cart.
 fn check_offered(offer: &Offer, cart: &CounterCart) -> Result<(), Rejection> {
     let mut left = Vec::from_iter(offer.places.iter().map(|(seat, _)| *seat));
     let mut take = |seat: SeatRef| {

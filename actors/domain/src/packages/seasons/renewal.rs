@@ -61,7 +61,6 @@ pub struct Offers {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// The old order.
     pub order: OrderId,
     /// Each with its ticket type. A standing place has seat 0. An empty list withdraws the offer.
     pub places: Vec<(SeatRef, String)>,

@@ -79,7 +79,6 @@ impl Sale {
         }
     }
 
-    /// Returns the reservations, sorted by hold ID.
     pub fn reservations(&self) -> Vec<&Hold> {
         self.seating.holds_where(|hold| self.contacts().is_reservation(hold))
     }

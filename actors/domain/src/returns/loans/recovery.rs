@@ -54,7 +54,6 @@ impl Sale {
         self.send_share_balances(open.map(|(id, it)| (*id, Share { left, status, ..*it })));
     }
 
-    /// Brings back the records of reinstated orders.
     pub fn reinstate_purchases(&mut self, recorded: &Extensions, is_reinstated: impl Fn(OrderId) -> bool) {
         self.extensions.shares.reinstate_moved(&recorded.shares);
         let recorded = &recorded.purchases;

@@ -113,7 +113,6 @@ impl Sale {
         self.after_sale.unusual.get(number as usize).copied()
     }
 
-    /// Returns the cursors of the destinations that have unprocessed outbox entries.
     pub fn pending_destinations(&self) -> impl Iterator<Item = &OutboxCursor> {
         let cursors = self.after_sale_header().positions.iter();
         cursors.filter(|cursor| cursor.oldest_waiting() < self.outbox_len())

@@ -239,7 +239,6 @@ impl Entry {
         both.into_iter().filter(|it| !it.is_empty())
     }
 
-    /// Returns a placed order's rows in `References::orders`.
     fn rows(&self, order: Subject) -> impl Iterator<Item = (u32, OrderId)> {
         self.references().map(move |it| (fingerprint(order.partner, it), OrderId(order.id)))
     }

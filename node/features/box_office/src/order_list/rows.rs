@@ -42,7 +42,6 @@ pub(super) struct ReadRows {
 pub(super) struct EventRows {
     pub event_id: u64,
     pub rows: Vec<Vec<SentCell>>,
-    /// Whether the rows show unmasked personal data.
     pub has_personal_data: bool,
 }
 

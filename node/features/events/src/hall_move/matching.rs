@@ -161,7 +161,6 @@ fn resolve<'a>(requested: &'a BTreeMap<String, String>, names: &Names) -> Result
     requested.iter().map(|(key, value)| Ok((find(names, key)?, value.as_str()))).collect()
 }
 
-/// Returns the sorted categories that have places.
 fn categories_of<'a>(sections: impl Iterator<Item = &'a Section>) -> Vec<usize> {
     let mut used = BTreeSet::new();
     for section in sections.filter(|it| !it.retired) {

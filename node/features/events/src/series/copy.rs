@@ -38,7 +38,6 @@ use crate::seats::{has_seat, seats_in};
 
 const WEEK_MS: i64 = 7 * 86_400_000;
 
-/// The event that new performances are copied from.
 pub(crate) struct SourceEvent {
     pub series_id: u64,
     pub starts_at_ms: i64,

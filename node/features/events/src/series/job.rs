@@ -100,7 +100,6 @@ impl EventAdmin {
 struct Job<'a> {
     admin: &'a EventAdmin,
     call: &'a Call,
-    /// The event in the path.
     event_id: SaleId,
     key: IdempotencyKey,
     /// Whether a copy outside the series is to admit only invited partners, if the request says so.

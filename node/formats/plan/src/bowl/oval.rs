@@ -12,7 +12,6 @@ pub(super) struct Oval {
     pub half_width: f64,
     end_radius: f64,
     side_radius: f64,
-    /// Half the angle of an end's arc.
     end_angle: f64,
     end_sectors: u32,
     side_sectors: u32,
@@ -100,7 +99,6 @@ impl Sector {
         self.centre.plus(arm)
     }
 
-    /// Returns the length of the row at `depth`.
     pub fn length(&self, depth: f64) -> f64 {
         (self.radius + depth) * (self.to - self.from)
     }

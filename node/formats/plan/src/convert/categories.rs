@@ -22,7 +22,6 @@ const CATEGORIES_MAX: usize = 1_000;
 /// The properties that a category name gives a seat.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SeatClass {
-    /// Index of the price category.
     pub category: u32,
     pub attributes: Attributes,
     pub blocked: bool,

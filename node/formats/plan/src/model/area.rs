@@ -2,7 +2,6 @@
 
 use super::{Area, Point, Shape};
 
-/// The number of corners of the polygon that approximates an ellipse.
 const ELLIPSE_CORNERS: u32 = 24;
 
 impl Area {

@@ -10,7 +10,6 @@ use crate::error::PlanError;
 use crate::report::{Topic, Warnings};
 use crate::wheelchairs::Marked;
 
-/// A segment of a JSON path.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum PathSegment {
     Field(&'static str),

@@ -19,7 +19,6 @@ struct List<'a> {
     results: Vec<Envelope<'a>>,
 }
 
-/// The JSON text of an embedded plan.
 pub(super) struct EmbeddedPlan<'a> {
     pub text: Cow<'a, str>,
     /// The part of the file before the plan. `None` if the plan is in a JSON string, and so has its own line numbers.

@@ -10,7 +10,6 @@ use crate::export::attributes;
 pub struct SectionChange {
     pub section: u16,
     pub name: String,
-    /// Set if the section is renamed.
     pub previous_name: Option<String>,
     pub capacity: u32,
     pub added: u32,

@@ -20,7 +20,6 @@ const LAST_SEAT: usize = 9;
 const CHARS_MAX: usize = 80;
 const RANGE_MAX: u32 = 1_000;
 
-/// A column index, and the error message for its cell.
 pub type CellError = (usize, Message);
 
 #[derive(Default)]

@@ -14,7 +14,6 @@ use crate::model::{Point, Row, Seat};
 /// Bounds the work of drawing, because each list entry may cover every seat of its section.
 const ENTRIES_MAX: usize = 200;
 
-/// One value, or a list of them.
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "expected a value or a list, such as 6 for an aisle or \"A/1-4\" for seats")]
 pub enum List<T> {

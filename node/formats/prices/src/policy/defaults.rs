@@ -15,7 +15,6 @@ pub struct PolicyDefaults {
     pub shows_season_code: bool,
     pub opening_needs_prices: bool,
     pub hides_given_codes: bool,
-    /// Whether a policy with `entry_faults` is refused.
     pub refuses_entry_faults: bool,
     /// `None`: the event has no mail server.
     pub email: Option<DefaultEmail>,

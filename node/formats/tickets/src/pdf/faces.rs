@@ -31,7 +31,6 @@ pub struct Listed {
     database: Arc<Database>,
 }
 
-/// One font in a file.
 pub struct Face {
     pub file: FontFile,
     /// The position in a collection.

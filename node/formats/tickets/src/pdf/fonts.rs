@@ -34,7 +34,6 @@ struct Library {
     configured: Vec<PathBuf>,
     directories: Vec<PathBuf>,
     listed_at: Option<Instant>,
-    /// The file of each face that was listed.
     files: Vec<FontFile>,
     /// The faces of `files`. Those of the configuration come first.
     faces: Vec<Arc<Face>>,

@@ -89,7 +89,6 @@ impl<T: PartialEq> Terms<T> {
         self.0.into_iter().flatten().flatten()
     }
 
-    /// Converts each term, for example to its hash.
     pub fn map<U>(&self, convert: impl Fn(&T) -> U) -> Terms<U> {
         let reading = |terms: &Vec<T>| terms.iter().map(&convert).collect();
         let word = |readings: &Vec<Vec<T>>| readings.iter().map(reading).collect();

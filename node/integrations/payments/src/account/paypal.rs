@@ -239,7 +239,6 @@ impl Paypal {
     }
 }
 
-/// Returns the most specific error code in a response.
 fn error_code(response: &Response) -> String {
     let body = response.message.json();
     let names = [&body["details"][0]["issue"], &body["name"], &body["error"]];

@@ -36,7 +36,6 @@ pub struct Wechatpay {
     pub merchant_id: String,
     pub app_id: String,
     pub signer: Signer,
-    /// The serial number of the merchant's certificate.
     pub serial: String,
     pub api_v3_key: Secret,
     /// Decrypts the notices of refunds that were made on the merchant platform.

@@ -16,7 +16,6 @@ pub(super) fn decode(pem: &str) -> Option<Vec<u8>> {
 
 /// The parts of a certificate that are needed to check its subject, validity and issuer.
 pub(super) struct Certificate<'a> {
-    /// The bytes that the issuer signed.
     pub signed: &'a [u8],
     pub signature: &'a [u8],
     pub subject: &'a [u8],

@@ -110,7 +110,6 @@ impl Language {
         self.locale.list(parts)
     }
 
-    /// Joins sentences into a paragraph.
     pub fn paragraph(&self, sentences: &[impl AsRef<str>]) -> String {
         self.locale.paragraph(sentences)
     }

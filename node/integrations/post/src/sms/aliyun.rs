@@ -27,7 +27,6 @@ const ACCOUNT_ERRORS: [&str; 9] = [
     "SMS_SIGN_ILLEGAL",
 ];
 
-/// The kind of notice that a template is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TemplateKind {

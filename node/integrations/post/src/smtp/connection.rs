@@ -33,7 +33,6 @@ pub enum Security {
     Plain,
 }
 
-/// The time limits of one attempt.
 #[derive(Clone, Copy)]
 pub struct Limits {
     /// The destination's `timeout_ms`.
@@ -70,7 +69,6 @@ pub struct Connection {
     wire: Wire,
     /// The lines of the reply to `EHLO`, after the server's name.
     extensions: Vec<String>,
-    /// The number of messages that the server has accepted.
     pub accepted: u32,
 }
 
@@ -93,7 +91,6 @@ impl Connector {
         })
     }
 
-    /// Opens a connection and logs in.
     pub fn connect(&self, limits: Limits) -> Result<Connection, Failure> {
         let wire = self.open(limits).map_err(|error| Failure::new(Step::Connection, error))?;
         let mut connection = Connection { wire, extensions: Vec::new(), accepted: 0 };

@@ -129,7 +129,6 @@ impl Entry {
         self.fields.get("Sts/Cd|Sts/Prtry|Sts")
     }
 
-    /// Returns the bank's ID of a transaction.
     fn id(&self, transaction: &Fields) -> String {
         let is_placeholder = |id: &str| matches!(id.trim_matches('0'), "" | "NOTPROVIDED" | "NONREF" | "N/A" | "-");
         let [entry, own] = [self.fields.get("AcctSvcrRef"), transaction.get("Refs/AcctSvcrRef")]

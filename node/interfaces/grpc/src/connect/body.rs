@@ -39,7 +39,6 @@ static SEAT_MAP_CONVERSIONS: Semaphore = Semaphore::const_new(2);
 const SEAT_MAP: &str = "onsale.channel.v1.GetSeatMapResponse";
 const SEAT_MAPS_BYTES_MAX: usize = 64 << 20;
 
-/// The converted seat maps of a node.
 #[derive(Clone)]
 pub struct ConvertedSeatMaps(Arc<Cache<Codec>>);
 

@@ -28,7 +28,6 @@ use crate::{output, references, status};
 
 /// A message is closed when it has this many bytes of packed answers.
 const MESSAGE_BYTES: usize = 64 << 10;
-/// The maximum number of chunks that are dequeued at once.
 const CHUNKS_AT_ONCE: usize = 128;
 
 /// What the node adds to the answers of one message, by call ID.

@@ -12,7 +12,6 @@ use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::{Port, status};
 
-/// Returns the command for a join that has holders.
 pub(crate) async fn named_join(port: &Port, call: &Call, join: &pb::JoinRequest) -> Result<EncryptedCommand, Status> {
     let mut violations = Violations::default();
     let visitor = violations.visitor("visitor", &join.visitor);

@@ -71,7 +71,6 @@ fn is_compression(encoding: &str) -> bool {
     codings.iter().any(|name| encoding.trim().eq_ignore_ascii_case(name))
 }
 
-/// Returns the token in `authorization: Bearer …`.
 pub(super) fn bearer(request: &HttpRequest) -> Result<&str, Problem> {
     header(request, AUTHORIZATION.as_str())
         .and_then(|value| value.trim_start().split_once(' '))

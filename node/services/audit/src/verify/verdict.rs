@@ -10,7 +10,6 @@ pub struct Verdict {
     pub key: String,
     /// Whether the user supplied the key, or a saved checkpoint that it signed.
     pub key_is_known: bool,
-    /// The number of audit logs.
     pub trails: u64,
     pub records: u64,
     pub kept_checkpoints: usize,

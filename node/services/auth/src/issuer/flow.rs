@@ -34,7 +34,6 @@ pub struct Client {
     pub connect: Connect,
 }
 
-/// One attempt to sign in.
 pub struct Attempt {
     pub secret: String,
     pub redirect_uri: String,

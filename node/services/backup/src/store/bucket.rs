@@ -23,7 +23,6 @@ use crate::BackupConfig;
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Larger objects get enough extra time to be transferred at this rate.
 const BYTES_PER_S_MIN: usize = 256 << 10;
-/// The timeout for a complete listing.
 const LIST_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// The time within which a competing unconditional write is assumed to arrive.

@@ -49,7 +49,6 @@ pub struct Destination {
 
 pub(crate) type MakeContext = Box<dyn FnOnce() -> anyhow::Result<RenderContext> + Send>;
 
-/// The state that all attempts for one event share.
 pub(crate) struct EventState {
     pub sale: SaleHandle,
     /// How many times the test sale had been reset. A further reset makes its messages obsolete.

@@ -23,7 +23,6 @@ pub struct Window {
     slots: Arc<Semaphore>,
 }
 
-/// One attempt's claim to a slot.
 pub struct Claim {
     slots: Arc<Semaphore>,
     /// Exists as long as something will record the outcome.

@@ -69,7 +69,6 @@ pub struct SeasonFacts {
     pub paid: Option<i64>,
 }
 
-/// The reason for a message.
 #[derive(Clone, Default)]
 pub enum Occasion {
     #[default]
@@ -193,7 +192,6 @@ impl Terms {
 }
 
 impl Occasion {
-    /// Returns whether the message has the codes of its tickets.
     pub fn has_codes(&self) -> bool {
         matches!(self, Occasion::Confirmation | Occasion::Reissued | Occasion::Issued(_) | Occasion::Moved)
     }

@@ -55,7 +55,6 @@ fn ticket_hash(key: &TicketIndexKey) -> Option<u64> {
     }
 }
 
-/// Returns the hashes of a whole name and of a phone number.
 fn contact_hashes(name: &str, phone: &str) -> Vec<u64> {
     // Sorted like the other keys, so that it is usually one of them.
     let mut typed = Vec::from_iter(normalize::fold_text(name).chars());

@@ -66,7 +66,6 @@ impl Documents {
     }
 }
 
-/// The words of a search.
 pub struct Words {
     required: Vec<Word>,
     /// These affect only the order.

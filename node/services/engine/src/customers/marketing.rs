@@ -76,7 +76,6 @@ impl Records {
     }
 }
 
-/// Returns the scheme and the host of a URL.
 pub fn origin_of(url: &str) -> &str {
     url.match_indices(['/', '?', '#']).nth(2).map_or(url, |(at, _)| &url[..at])
 }

@@ -61,7 +61,6 @@ struct Hall {
     sold: u64,
     /// The fraction of parties that pay.
     conversion: f64,
-    /// The mean time to pay.
     pay_s: f64,
     hold_ttl_s: u64,
     /// For each future second, the numbers of held seats that are then sold and released.

@@ -99,7 +99,6 @@ impl Curve {
         f64::from(self.last().capacity) * SOLD_OUT
     }
 
-    /// Returns the seconds from the last point to the last sample.
     pub(crate) fn since_last_point_s(&self) -> f64 {
         let points = self.taken.len() as u64;
         let last_ms = self.start_ms + self.step_ms * points.saturating_sub(1);

@@ -56,7 +56,6 @@ pub struct State {
     pub now: Sample,
     /// `None` if the sale is not selling or has too little data.
     pub outlook: Option<Outlook>,
-    /// The age of the outlook.
     pub age_s: f64,
     pub closes_in_s: Option<f64>,
     /// The seats sold by the closing time, if that is known and within the horizon.

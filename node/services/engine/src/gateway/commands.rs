@@ -73,7 +73,6 @@ impl Commands {
     }
 }
 
-/// How an answer is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Done,

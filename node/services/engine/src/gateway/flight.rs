@@ -80,7 +80,6 @@ impl Drop for Buffer {
     }
 }
 
-/// What to do with one answer.
 enum Verdict {
     /// Forward the answer to the caller unchanged.
     Pass,

@@ -47,7 +47,6 @@ const ENDINGS: [&str; 9] = [
     "disk_full",
 ];
 
-/// The limit that caused a BUSY answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BusyCause {
     /// The node's limit on calls in flight.
@@ -86,7 +85,6 @@ const SERIES: [(EntryPoint, MetricCategory); 9] = [
     (EntryPoint::Operator, MetricCategory::Other),
 ];
 
-/// Returns an index into `SERIES`.
 fn series_index(entry: EntryPoint, command: MetricCategory) -> usize {
     let commands = MetricCategory::ALL.len();
     match entry {

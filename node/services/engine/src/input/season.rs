@@ -49,7 +49,6 @@ impl Violations {
     }
 }
 
-/// One event's hold of a season ticket.
 pub struct SeasonHold {
     pub hold: PlaceHoldRequest,
     pub renewal_code: Option<u128>,

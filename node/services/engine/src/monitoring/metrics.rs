@@ -49,7 +49,6 @@ pub struct LeaderMetrics {
     rounds: IntCounter,
 }
 
-/// The totals of one polling round.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Totals {
     /// Sales that this node leads, but that did not respond in time.

@@ -16,7 +16,6 @@ const VISITORS_MISSED: u32 = 3;
 /// The state of a room's admission controller.
 #[derive(Clone, Copy, Debug)]
 pub struct Controller {
-    /// Whether the controller is running on this node.
     pub is_on: bool,
     /// Whether admission is deliberately halted, because the node sheds calls that visitors need.
     pub is_halted: bool,

@@ -26,7 +26,6 @@ use crate::routing::{ClusterRouter, Router as _, read_failed};
 pub struct ActorServer(Arc<ClusterRouter>);
 
 impl ActorServer {
-    /// Returns the service for the peer listener.
     pub fn service(router: Arc<ClusterRouter>) -> ActorServiceServer<ActorServer> {
         ActorServiceServer::new(ActorServer(router)).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }

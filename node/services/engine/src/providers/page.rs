@@ -10,7 +10,6 @@ use sha2::{Digest as _, Sha256};
 const SUBMIT: &str = "document.forms[0].submit()";
 const FOLLOW: &str = "location.replace(document.links[0].href)";
 
-/// Returns the content security policy of these pages.
 pub fn content_security_policy() -> String {
     let [submit, follow] = [SUBMIT, FOLLOW].map(|script| STANDARD.encode(Sha256::digest(script)));
     format!(

@@ -112,7 +112,6 @@ impl Providers {
         configured.find(|provider| name.is_empty() || provider.name.is(name))
     }
 
-    /// Returns the names of the configured accounts.
     pub fn names(&self) -> Vec<&str> {
         self.configured.iter().map(|(provider, _)| provider.name.as_str()).collect()
     }

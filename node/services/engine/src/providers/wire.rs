@@ -14,7 +14,6 @@ use ureq::Agent;
 
 use super::budget::{self, Budget, Priority};
 
-/// The timeout for downloading a statement.
 const FILE_TIMEOUT: Duration = Duration::from_secs(300);
 /// The time that one step, an operation of one or more requests, may wait for the budget.
 pub const WAIT_MAX: Duration = Duration::from_secs(15);

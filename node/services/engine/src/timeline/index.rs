@@ -45,7 +45,6 @@ struct List {
 }
 
 impl EventIndex {
-    /// Returns the events that are not finished.
     pub fn current(&self, organiser: Option<&str>) -> Vec<SaleId> {
         self.since(organiser, u64::MAX)
     }
@@ -88,7 +87,6 @@ impl EventIndex {
         ids
     }
 
-    /// Returns the organisers that have an event now.
     pub fn organisers(&self) -> impl Iterator<Item = &str> {
         let owners = self.organisers.iter().filter(|(_, list)| list.owned.iter().any(|it| !it.is_empty()));
         owners.map(|(name, _)| name.as_str())

@@ -29,7 +29,6 @@ pub struct TracePart {
     pub spans: Vec<SpanData>,
 }
 
-/// A destination for spans.
 pub trait Sink: Send + Sync + 'static {
     /// Exports the spans of a finished call. It must not block.
     fn export(&self, part: TracePart, metrics: &TraceMetrics);

@@ -170,7 +170,6 @@ impl Tracer {
         parent.is_sampled.then(|| parent.context(state()))
     }
 
-    /// Starts a span for one message of a stream.
     pub fn message(&self, name: &'static str, parent: Option<&Context>) -> Option<Arc<CallSpan>> {
         if parent.is_none() && !self.should_sample() {
             return None;

@@ -79,7 +79,6 @@ impl Fixture {
         metrics.iter().map(|it| it.get_counter().get_value()).collect()
     }
 
-    /// Returns a histogram's count and sum.
     fn histogram(&self, name: &str) -> (u64, f64) {
         let metrics = self.metrics(name);
         let histogram = metrics[0].get_histogram();

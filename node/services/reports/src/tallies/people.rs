@@ -53,7 +53,6 @@ impl Tally for Funnel {
 }
 
 impl Funnel {
-    /// Returns the rows for these stages and counts.
     pub fn stage_rows(stages: &[(&str, u64)]) -> Vec<Row> {
         let rows = stages.iter().enumerate().map(|(index, &(stage, count))| {
             let share_of = |other: usize| Cell::share(count, stages[other].1);

@@ -9,7 +9,6 @@ use crate::ids::{OrderId, SaleId};
 use crate::orders::payments::Charge;
 use crate::price::sum;
 
-/// A range of positions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
     pub from: i64,
@@ -92,7 +91,6 @@ impl Charge {
         self.history.as_ref().map_or(&[], |it| &it.repayments)
     }
 
-    /// Returns the position of the next refund.
     pub fn position(&self) -> i64 {
         sum(self.partial_refunds().iter().map(|it| it.amount).chain([self.settled_otherwise()]))
     }

@@ -128,7 +128,6 @@ pub(crate) fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -
     Ok(())
 }
 
-/// Sets a charge's dispute, and returns it.
 pub(super) fn add_dispute(charge: &mut Charge, case: &Value) -> Result<Dispute, Failure> {
     let (claimed, currency) = from_paypal(&case["dispute_amount"])?;
     let amount_of = |money: &Value| {

@@ -66,7 +66,6 @@ impl Stripe {
         id.map(|id| self.get(&format!("{PATH}/{id}"))).transpose()
     }
 
-    /// Reads the payment's session, if it has one.
     pub(super) fn find_session(&self, terms: &PaymentTerms) -> Result<Option<Value>, Failure> {
         self.look_up(terms, &self.sessions.listing)
     }

@@ -7,7 +7,6 @@ use crate::money;
 
 const ACCOUNTS_MAX: usize = 256;
 
-/// A balance that the file states.
 #[derive(Clone, Copy)]
 pub struct Stated {
     pub amount: i64,

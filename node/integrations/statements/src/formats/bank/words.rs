@@ -91,7 +91,6 @@ pub fn fold_value(cell: &str) -> String {
     if cell.len() > VALUE_BYTES_MAX { String::new() } else { fold(cell) }
 }
 
-/// Returns the meaning of a cell in a direction column.
 pub fn direction(cell: &str) -> Option<&'static str> {
     let words = words(cell);
     let has = |list| words.iter().any(|word| is_among(word, list));

@@ -47,7 +47,6 @@ impl CallSpan {
         context::of(&self.span).trace_id
     }
 
-    /// Returns the `traceparent` header that identifies this span.
     pub fn traceparent(&self) -> String {
         let own = context::of(&self.span);
         context::write(own.trace_id, own.span_id)

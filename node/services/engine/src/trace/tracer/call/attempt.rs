@@ -44,7 +44,6 @@ impl AttemptSpan {
         self.to_node.store(node, Ordering::Relaxed);
     }
 
-    /// Records that the answer has arrived.
     pub fn answered(&self) {
         self.traced.record_stage(Stage::Answered);
     }
