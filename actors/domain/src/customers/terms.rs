@@ -71,7 +71,7 @@ impl Sale {
         for (place, class) in (0..=u16::MAX).zip(classes) {
             terms.add(policy, Some((place, class.kind)), now_ms, |tier| {
                 let all = primary_places.as_slice().iter().map(|run| run.section);
-                let section = self.deadline_section(class.section.unwrap_or(0), all);
+                let section = self.calendar().deadline_section(class.section.unwrap_or(0), all);
                 self.unsold_tier_ends_ms(tier, section, self.entry_ends_ms(class))
             });
         }
@@ -149,7 +149,7 @@ impl Sale {
 
     /// Works like `tier_ends_ms` for a ticket that does not exist yet.
     fn unsold_tier_ends_ms(&self, tier: &RefundTier, section: u16, entry_ends_ms: Option<u64>) -> u64 {
-        if self.lasts_until_end(tier, section) {
+        if self.calendar().lasts_until_end(tier, section) {
             entry_ends_ms.or(self.event_ends_ms()).unwrap_or(u64::MAX)
         } else {
             self.section_starts_ms(section).saturating_sub(tier.before_ms)

@@ -42,14 +42,6 @@ impl Sale {
         self.calendar().entry_rules(section)
     }
 
-    pub(crate) fn deadline_section(&self, section: u16, bought_with: impl Iterator<Item = u16>) -> u16 {
-        self.calendar().deadline_section(section, bought_with)
-    }
-
-    pub(crate) fn follows_slot(&self, section: u16) -> bool {
-        self.calendar().follows_slot(section)
-    }
-
     pub(crate) fn allows_slots_of(&self, policy: &Policy) -> bool {
         policy.inventory.slots.len() <= SLOTS_MAX || self.has(Feature::LongCalendars)
     }

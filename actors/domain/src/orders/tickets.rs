@@ -146,13 +146,13 @@ impl Sale {
 
     pub fn ticket_starts_ms(&self, ticket: &Ticket) -> u64 {
         let (section, mut bought_with) = (ticket.place.section, Vec::new());
-        if self.follows_slot(section) {
+        if self.calendar().follows_slot(section) {
             let orders = self.party_orders(ticket.order).into_iter().chain([ticket.order]);
             for order in orders.filter_map(|id| self.order(id)) {
                 bought_with.extend(order.seats.as_slice().iter().map(|run| run.section));
             }
         }
-        self.section_starts_ms(self.deadline_section(section, bought_with.into_iter()))
+        self.section_starts_ms(self.calendar().deadline_section(section, bought_with.into_iter()))
     }
 }
 

@@ -207,7 +207,7 @@ impl Sale {
         let notice_ms = self.order_book().notice_ms(ticket);
         if !self.has(Feature::TicketRefundDeadlines) {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)
-        } else if self.lasts_until_end(tier, ticket.place.section) {
+        } else if self.calendar().lasts_until_end(tier, ticket.place.section) {
             self.ticket_ends_ms(ticket).unwrap_or(u64::MAX)
         } else if notice_ms.is_some_and(|notice_ms| notice_ms <= tier.before_ms) {
             // The tier had already ended when the ticket moved to a later time slot, and the move must not revive it.
@@ -215,10 +215,6 @@ impl Sale {
         } else {
             self.ticket_starts_ms(ticket).saturating_sub(tier.before_ms)
         }
-    }
-
-    pub(crate) fn lasts_until_end(&self, tier: &RefundTier, section: u16) -> bool {
-        self.calendar().lasts_until_end(tier, section)
     }
 }
 

@@ -43,7 +43,7 @@ impl Sale {
             .flat_map(|rule| [rule.from_ms, rule.until_ms])
             .filter(|at_ms| *at_ms < TIME_MAX_MS)
             .chain(header.schedule.and_then(|it| it.explicit_end_ms()))
-            .chain([self.cards_end_ms()])
+            .chain([self.member_cards().cards_end_ms()])
             .fold(start_ms, u64::max);
         let keeps_selling = self.membership_plan().is_some() || !self.slots().is_empty();
         let is_by_order = keeps_selling && self.has(Feature::RetentionByOrder);
@@ -86,9 +86,9 @@ impl Retention<'_> {
 
     fn ticket_ends_ms(self, ticket: &Ticket) -> u64 {
         let (sale, section) = (self.sale, ticket.place.section);
-        if let Some(ends_ms) = sale.card_ends_ms(ticket) {
+        if let Some(ends_ms) = sale.member_cards().card_ends_ms(ticket) {
             ends_ms
-        } else if sale.follows_slot(section) {
+        } else if sale.calendar().follows_slot(section) {
             sale.ticket_starts_ms(ticket)
         } else {
             let entry_ends_ms = sale.entry_ends_ms(sale.ticket_class(ticket)).filter(|at_ms| *at_ms < TIME_MAX_MS);

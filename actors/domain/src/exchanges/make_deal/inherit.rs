@@ -78,7 +78,7 @@ impl Sale {
         let mut new_tickets = Vec::from_iter((0..=u16::MAX).zip(sections).map(|(index, section)| {
             let paid = price.and_then(|price| price.tickets.get(usize::from(index)));
             let price = paid.map_or(0, |paid| paid.price);
-            let section = self.deadline_section(*section, sections.iter().copied());
+            let section = self.calendar().deadline_section(*section, sections.iter().copied());
             (price, self.section_starts_ms(section), index)
         }));
         // Pair the tickets from the most expensive down. Additional new tickets are paired with a free placeholder.

@@ -161,14 +161,6 @@ impl Sale {
         product
     }
 
-    pub(crate) fn cards_end_ms(&self) -> u64 {
-        self.member_cards().cards_end_ms()
-    }
-
-    pub(crate) fn card_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
-        self.member_cards().card_ends_ms(ticket)
-    }
-
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {
         let (plan, Ticket { order, number, .. }) = (self.membership_plan()?, *ticket);
         let Record { period, is_ended, renewed_by, .. } = self.member_cards().card_record(order, number.place)?;
