@@ -76,9 +76,9 @@ class Machines(Deployment):
 
     def while_selling(self) -> None:
         root = self.nodes[1].root
-        newer = run(
-            DEPLOY / "debian/build", root / "usr/bin/onsale", root / "run", env=os.environ | {"DEB_VERSION": "99"}
-        )
+        # Compressing the program takes minutes on a busy machine.
+        env = os.environ | {"DEB_VERSION": "99"}
+        newer = run(DEPLOY / "debian/build", root / "usr/bin/onsale", root / "run", env=env, seconds=900)
         configured = contents(root / "etc/onsale")
         on(root, "dpkg", "--no-triggers", "--install", f"/run/{Path(newer.strip()).name}")
         expect(contents(root / "etc/onsale") == configured, "an upgrade keeps the configuration")

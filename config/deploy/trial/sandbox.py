@@ -30,8 +30,8 @@ def wait_for(what: str, holds: Callable[[], object], seconds: float = PATIENCE_S
         time.sleep(0.2)
 
 
-def run(*command: str | Path, env: dict[str, str] | None = None) -> str:
-    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False, timeout=2 * PATIENCE_S)
+def run(*command: str | Path, env: dict[str, str] | None = None, seconds: float = 2 * PATIENCE_S) -> str:
+    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False, timeout=seconds)
     if done.returncode != 0:
         raise Failure(f"{' '.join(map(str, command))}: exit {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout
