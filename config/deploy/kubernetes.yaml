@@ -74,7 +74,7 @@ metadata:
 spec:
   serviceName: nodes
   replicas: 3
-  # Pod onsale-N is node N.
+  # Pod onsale-N is node N, unless it took over the pod of a removed node.
   ordinals: {start: 1}
   # No node is ready until the others are running.
   podManagementPolicy: Parallel

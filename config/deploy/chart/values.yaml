@@ -3,7 +3,7 @@
 image: onsale:0.5.0
 imagePullSecrets: []
 
-# The number of nodes. Pod onsale-N is node N, and needs the Secret node-N and a worker of its own.
+# The number of nodes. Pod onsale-N needs the Secret node-N and a worker of its own.
 nodes: 3
 # Lets a single node create its cluster. Turn it off after the first start, or a lost volume becomes an empty cluster.
 newCluster: false

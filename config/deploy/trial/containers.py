@@ -40,6 +40,10 @@ class Deployment:
         """Prepares a fourth node, if this deployment's trial grows."""
         return None
 
+    def succeed_node(self) -> Host | None:
+        """Prepares a fifth node in the place of the removed fourth, if this deployment needs that to grow again."""
+        return None
+
     def while_selling(self) -> None:
         """Checks what is special to this deployment while the nodes run."""
 
@@ -126,6 +130,13 @@ class Compose(Deployment):
         )
 
 
+def secret_name(files: Path) -> str:
+    """Returns the Secret for a node's directory, by running the line of the guide that names it."""
+    guide = (DEPLOY / "../../docs/operator/kubernetes.md").read_text()
+    (line,) = re.findall(r"^  secret=.*$", guide, re.MULTILINE)
+    return run("sh", "-c", f'files=$1\n{line}\necho "$secret"', "sh", files).strip()
+
+
 class Kubernetes(Deployment):
     def __init__(self, work: Path) -> None:
         super().__init__(work)
@@ -137,6 +148,7 @@ class Kubernetes(Deployment):
         (self.container,) = self.pod["containers"]
         self.secrets: list[tuple[Any, Path]] = []
         self.deliveries = 0
+        self.pods_made = 0
 
         expect_image(self.container["image"])
         expect(spec["podManagementPolicy"] == "Parallel", "pods start before the first is ready")
@@ -158,6 +170,11 @@ class Kubernetes(Deployment):
         run(DEPLOY / "prepare", "add", self.directory)
         return self.host("onsale-4")
 
+    def succeed_node(self) -> Host:
+        """Returns the fourth pod again, with an empty volume."""
+        run(DEPLOY / "prepare", "add", self.directory, "--pod=4")
+        return self.host("onsale-4")
+
     def probe(self, name: str) -> Probe:
         ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
         get = self.container[name]["httpGet"]
@@ -176,7 +193,8 @@ class Kubernetes(Deployment):
 
         security = self.pod["securityContext"]
         secrets = {each["name"]: each["secret"] for each in self.pod["volumes"]}
-        root = bare_root(self.work / pod, "onsale")
+        self.pods_made += 1
+        root = bare_root(self.work / f"{pod}-{self.pods_made}", "onsale")
         for entry in self.container["volumeMounts"]:
             directory = volume(root, entry["mountPath"], (0, security["fsGroup"]), 0o2775)
             mount(directory, below(root, entry["mountPath"]), writable=not entry.get("readOnly"))
@@ -189,9 +207,10 @@ class Kubernetes(Deployment):
     def deliver(self) -> None:
         """Writes Secrets as the kubelet does: each file is a link through ..data, which changes at once."""
         self.deliveries += 1
+        sources = {secret_name(files): files for files in self.directory.glob("node-*")}
         for secret, directory in self.secrets:
-            source = self.directory / secret["secretName"]
-            if secret.get("optional") and not source.exists():
+            if not (source := sources.get(secret["secretName"])):
+                expect(secret.get("optional"), f"the Secret {secret['secretName']} exists")
                 continue
             version = directory / f"..{self.deliveries}"
             version.mkdir()

@@ -201,16 +201,26 @@ class Trial:
         wait_for("all have a majority", lambda: all(self.ask(node, read)[0] == 200 for node in self.nodes))
         print(f"two nodes vanish and return at new addresses: all work again after {time.monotonic() - began:.0f} s")
 
-    def grow(self) -> None:
-        if not (node := self.deployment.add_node()):
-            return
+    def join(self, node: Host, number: int) -> None:
         self.deployment.deliver()
         self.start(node)
-        persist(self.ctl(), "nodes", "promote", "4")
+        persist(self.ctl(), "nodes", "promote", str(number))
         self.nodes.append(node)
         self.await_ready()
-        wait_for("node 4 knows the event", lambda: self.ask(node, f"/v1/events/{self.event}")[0] == 200)
+        wait_for(f"node {number} knows the event", lambda: self.ask(node, f"/v1/events/{self.event}")[0] == 200)
+
+    def grow(self) -> None:
+        if not (fourth := self.deployment.add_node()):
+            return
+        self.join(fourth, 4)
         print("a fourth node joins, and is promoted")
+        persist(self.ctl(), "nodes", "drain", "4")
+        wait_for("node 4 has no replicas", lambda: self.call(self.nodes[0], "/v1/nodes")["nodes"][3]["groups"] == 0)
+        persist(self.ctl(), "nodes", "remove", "4")
+        self.terminate(self.nodes.pop())
+        if fifth := self.deployment.succeed_node():
+            self.join(fifth, 5)
+            print("node 4 is removed, and node 5 joins at its address")
 
     def count(self) -> None:
         for node in self.nodes:

@@ -102,9 +102,12 @@ def five_become_six(servers: Servers) -> None:
 
 def one_becomes_two(servers: Servers) -> None:
     cluster = Machines(servers, "one", 1)
-    expect_refusal("new-cluster", "onsale", "serve", "--config", cluster.config(1))
+    # A node that only this machine can reach needs no request, so this one gets a public shop.
+    config = cluster.config(1)
+    config.write_text(config.read_text() + '\n[shop]\npublic_url = "https://tickets.example"\n')
+    expect_refusal("new-cluster", "onsale", "serve", "--config", config)
     run("onsale", "new-cluster", cluster.data(1))
-    cluster.start(1)
+    servers.start("one-1", "onsale", "serve", "--config", config)
     cluster.await_active()
     cluster.add()
     print("a single node founds a cluster only on request, and a second joins")
@@ -132,6 +135,24 @@ def containers_grow(work: Path) -> None:
     print("Compose and Kubernetes get further nodes")
 
 
+def pods_are_used_again(work: Path) -> None:
+    directory = work / "pods"
+    run(PREPARE, "kubernetes", directory, "--nodes=4")
+    expect_refusal("no node had the pod", PREPARE, "add", directory, "--pod=5")
+    expect_refusal("cannot join it", PREPARE, "add", directory, "--pod=1")
+    expect_refusal("only for a cluster on Kubernetes", PREPARE, "add", work / "compose", "--pod=4")
+    run(PREPARE, "add", directory, "--pod=4")
+    run(PREPARE, "add", directory, "--like=5")
+    expect((directory / "removed-4").is_dir() and not (directory / "node-4").exists(), "node 4 is set aside")
+    addresses = [f"onsale-{pod}.nodes.onsale.svc.cluster.local:7200" for pod in range(1, 6)]
+    for node, pod in ((5, 4), (6, 5)):
+        added = settings(directory, node)
+        expect(added["node"]["http_address"] == addresses[pod - 1], f"node {node} has the address of pod {pod}")
+        expect(added["tls"]["directory"] == f"/etc/onsale/onsale-{pod}", f"node {node} reads the Secret of pod {pod}")
+    expect(targets(directory) == addresses, "each pod is scraped once")
+    print("a new node takes the pod of a removed one, and the next node gets the next pod")
+
+
 def mistakes_are_refused(work: Path) -> None:
     directory = work / "refused"
     expect_refusal("needs 5 host names", PREPARE, "machines", "--nodes=5", directory, "a", "b", "c")
@@ -148,6 +169,7 @@ def mistakes_are_refused(work: Path) -> None:
 def trial(servers: Servers) -> None:
     mistakes_are_refused(servers.work)
     containers_grow(servers.work)
+    pods_are_used_again(servers.work)
     one_becomes_two(servers)
     five_become_six(servers)
 
