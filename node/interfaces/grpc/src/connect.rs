@@ -33,8 +33,10 @@ const JSON: &str = "application/json";
 const PROTO: &str = "application/proto";
 const TIMEOUT: &str = "connect-timeout-ms";
 const VERSION: &str = "connect-protocol-version";
-/// How long the answer to a shed call is held back over HTTP/1. It is less than any delay that the answer suggests.
-const SHED_PAUSE: Duration = Duration::from_millis(200);
+/// Over HTTP/1, the answer to a shed call is held back for the delay that it suggests, but at most for this long, and
+/// for this part of the caller's timeout.
+const PAUSE_MS_MAX: u64 = 1_000;
+const PAUSE_PERCENT: u64 = 33;
 
 #[derive(Clone)]
 pub struct Connect {
@@ -75,10 +77,12 @@ impl Connect {
             let details = unknown.details().to_vec().into();
             return Err(error::respond(Status::with_details(Code::DeadlineExceeded, unknown.message(), details)));
         };
-        if is_http1 && response.headers().contains_key(status::PUSHBACK) {
+        if is_http1 && let Some(pushback) = response.headers().get(status::PUSHBACK) {
             // Callers that retry at once would spend the node's time on refusals. Over HTTP/2, a waiting answer would
             // occupy a stream that a confirmation may need.
-            tokio::time::sleep(SHED_PAUSE.min(timeout / 4)).await;
+            let suggested_ms: u64 = pushback.to_str().ok().and_then(|it| it.parse().ok()).unwrap_or(0);
+            let pause_ms = suggested_ms.min(PAUSE_MS_MAX).min(timeout.as_millis() as u64 * PAUSE_PERCENT / 100);
+            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
         }
         let (head, body) = response.into_parts();
         let mut response =

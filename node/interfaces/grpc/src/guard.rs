@@ -18,7 +18,7 @@ use tower::{Layer, Service};
 
 use crate::metrics::Method;
 use crate::policy::{Policy, Scope};
-use crate::status;
+use crate::{deadline, status};
 
 /// Identifies a caller by key or token, or else by the certificate of the connection.
 pub(crate) fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
@@ -62,7 +62,7 @@ fn admit<B>(
     if policy.scope == Scope::Cluster && caller.organiser.is_some() {
         return Err(status::forbidden("this method covers all organisers, but the API key is limited to one"));
     }
-    shedder.admit(policy.class).map_err(status::shed)?;
+    shedder.admit_call(policy.class, || deadline::header_timeout(request.headers())).map_err(status::shed)?;
     Ok(caller)
 }
 

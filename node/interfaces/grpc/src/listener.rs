@@ -20,6 +20,7 @@ use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use onsale_cluster::components::{ClientIdentity, InboundConnection};
 use onsale_connections::{Call, ResponseBody};
+use onsale_engine::shedding::Shedder;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tonic::Status;
@@ -67,7 +68,7 @@ pub async fn serve<S>(
         else {
             continue;
         };
-        let mut io = Connection::open(io, &partners.metrics);
+        let mut io = Connection::open(io, partners);
         let (service, connect) = (service.clone(), connect.clone());
         let (streams_max, mut close_signal) = (partners.config.streams_max, closing.subscribe());
         tokio::spawn(async move {
@@ -78,7 +79,12 @@ pub async fn serve<S>(
             };
             let result = match detected {
                 Ok(Ok(true)) => serve_http2(io, service, connect, streams_max, close_signal).await,
-                Ok(Ok(false)) => serve_http1(io, connect, close_signal).await,
+                Ok(Ok(false)) => {
+                    if io.shedder.crowd().is_present() && io.has_caller_left() {
+                        return;
+                    }
+                    serve_http1(io, connect, close_signal).await
+                }
                 Ok(Err(_)) | Err(_) => return,
             };
             if let Err(error) = result {
@@ -213,12 +219,28 @@ struct Connection {
     peeked: Vec<u8>,
     authority: Option<AuthorityFilter>,
     metrics: Arc<RpcMetrics>,
+    shedder: Arc<Shedder>,
 }
 
 impl Connection {
-    fn open(io: InboundConnection, metrics: &Arc<RpcMetrics>) -> Connection {
+    fn open(io: InboundConnection, partners: &Partners) -> Connection {
+        let (metrics, shedder) = (Arc::clone(&partners.metrics), partners.shedder());
         metrics.observe_connect();
-        Connection { io, peeked: Vec::new(), authority: None, metrics: Arc::clone(metrics) }
+        shedder.crowd().observe_connect();
+        Connection { io, peeked: Vec::new(), authority: None, metrics, shedder }
+    }
+
+    /// Reads ahead without waiting, and returns whether the client closed the connection while it was in the backlog.
+    fn has_caller_left(&mut self) -> bool {
+        let mut buffer = [0; 2048];
+        while self.peeked.len() < HEAD_BYTES_MAX {
+            match self.io.read(&mut buffer).now_or_never() {
+                Some(Ok(0) | Err(_)) => return true,
+                Some(Ok(count)) => self.peeked.extend_from_slice(&buffer[..count]),
+                None => break,
+            }
+        }
+        false
     }
 
     /// Returns whether the client begins with the preface of HTTP/2.
@@ -240,6 +262,7 @@ impl Connection {
 impl Drop for Connection {
     fn drop(&mut self) {
         self.metrics.observe_disconnect();
+        self.shedder.crowd().observe_disconnect();
     }
 }
 

@@ -68,8 +68,8 @@ pub async fn show(cx: &Context, error: Error) -> Response {
 }
 
 /// Refuses a request that this instance has not begun to handle.
-pub async fn overloaded(cx: &Context) -> Response {
-    try_again(cx, 503, cx.t("core.error.busy"), Duration::ZERO).await
+pub async fn overloaded(cx: &Context, wait: Duration) -> Response {
+    try_again(cx, 503, cx.t("core.error.busy"), wait).await
 }
 
 pub async fn unreadable(cx: &Context, status: u16) -> Response {

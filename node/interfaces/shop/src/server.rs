@@ -175,7 +175,8 @@ impl Server {
         let headers = &cx.request().headers;
         // A page with a stale copy is not refused, because all its visitors share one refresh.
         if route.is_some_and(|route| !self.0.load.admits(route)) && (is_post || !self.0.pages.contains(target(&head))) {
-            return error_page::overloaded(&cx).boxed().await.finish_private(headers, &cx.take_new_cookies());
+            let wait = self.0.load.hold_back().boxed().await;
+            return error_page::overloaded(&cx, wait).boxed().await.finish_private(headers, &cx.take_new_cookies());
         }
         let _in_progress = self.0.load.begin();
         // The rare cases are boxed, so that the future of every request stays small.

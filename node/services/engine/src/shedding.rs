@@ -11,6 +11,7 @@
 //! not add to it. Each sale looks after its own queue (`actors/src/sale/backlog.rs`).
 
 mod config;
+mod crowd;
 mod metrics;
 mod passes;
 mod pressure;
@@ -28,12 +29,15 @@ use tokio::time::{Instant, sleep_until};
 use crate::gateway::Gateway;
 
 pub use self::config::SheddingConfig;
+pub use self::crowd::Crowd;
 pub use self::metrics::ShedMetrics;
 pub use self::watch::Watch;
 
 /// The minimum retry delays. Jitter makes them up to twice as long, so that callers do not return together.
 const RETRY_MS: u32 = 2_000;
 const RATIONED_RETRY_MS: u32 = 250;
+/// A longer timeout, or none, counts as this one.
+const TIMEOUT_MS_MAX: u64 = 3_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shed {
@@ -50,6 +54,7 @@ pub struct Shedder {
     blocked: AtomicU8,
     /// *Rations* the other classes by the gateway's batches in flight. It is set only if shedding is automatic.
     limit: OnceLock<ConcurrencyLimit>,
+    crowd: Crowd,
     /// Since the last sample: the depth of the last class that was rationed, and whether there was a standing delay.
     rationed: AtomicU8,
     is_delayed: AtomicBool,
@@ -69,6 +74,7 @@ impl Shedder {
             depth: AtomicU8::new(0),
             blocked: AtomicU8::new(0),
             limit: OnceLock::new(),
+            crowd: Crowd::new(Instant::now()),
             rationed: AtomicU8::new(0),
             is_delayed: AtomicBool::new(false),
             by_pressure: AtomicU8::new(0),
@@ -95,6 +101,36 @@ impl Shedder {
         Ok(())
     }
 
+    /// Like `admit`, for a call whose caller waits for this one answer, for `timeout` at most.
+    #[inline]
+    pub fn admit_call(&self, class: Option<Class>, timeout: impl FnOnce() -> Option<Duration>) -> Result<(), Shed> {
+        match class {
+            Some(class) if class != Class::Payments && class.depth() > self.blocked.load(Relaxed) => {
+                if self.is_over_limit(class) || self.would_wait_too_long(timeout) {
+                    self.rationed.fetch_max(class.depth(), Relaxed);
+                    let shed = self.refuse(class, RATIONED_RETRY_MS);
+                    let retry_after_ms = shed.retry_after_ms.max(self.crowd.reserve_return(Instant::now()));
+                    return Err(Shed { retry_after_ms, ..shed });
+                }
+                if class.is_read() {
+                    self.reads.fetch_add(1, Relaxed);
+                }
+            }
+            _ => self.admit(class)?,
+        }
+        self.crowd.observe_admitted();
+        Ok(())
+    }
+
+    fn would_wait_too_long(&self, timeout: impl FnOnce() -> Option<Duration>) -> bool {
+        let longest = Duration::from_millis(TIMEOUT_MS_MAX);
+        self.crowd.is_present() && self.crowd.refuses(timeout().map_or(longest, |it| it.min(longest)), Instant::now())
+    }
+
+    pub fn crowd(&self) -> &Crowd {
+        &self.crowd
+    }
+
     /// Returns whether any class would be refused now. If not, a whole batch of commands can skip `admit`.
     pub fn is_shedding(&self) -> bool {
         self.blocked.load(Relaxed) > 0 || self.is_over_limit(Class::Browsing)
@@ -113,10 +149,13 @@ impl Shedder {
         loop {
             let due = Instant::now() + PROBE_EVERY;
             limit.expect_probe(due.into_std());
+            self.crowd.expect_probe(due);
             sleep_until(due).await;
             // A timer may wake its task ahead of the others.
             tokio::task::yield_now().await;
-            let is_standing = limit.record_probe(due.elapsed(), self.gateway.batches_in_flight());
+            let delay = due.elapsed();
+            self.crowd.record_probe(PROBE_EVERY, delay);
+            let is_standing = limit.record_probe(delay, self.gateway.batches_in_flight());
             self.is_delayed.fetch_or(is_standing, Relaxed);
         }
     }
@@ -140,9 +179,7 @@ impl Shedder {
     #[cold]
     fn refuse(&self, class: Class, min_ms: u32) -> Shed {
         let before = self.shed[class as usize].fetch_add(1, Relaxed);
-        // 37 and 64 are coprime, so consecutive callers get all 64 steps, spread far apart.
-        let step = (before % 64 * 37 % 64) as u32;
-        Shed { class, retry_after_ms: min_ms + min_ms * step / 64 }
+        Shed { class, retry_after_ms: min_ms + crowd::scatter(before, min_ms.into()) as u32 }
     }
 
     fn set(&self, manual: u8, pressure: &pressure::Pressure) {
