@@ -192,6 +192,23 @@ fn idle_connections_leave_room_for_calls_and_probes() {
             open.push(stream);
         }
     }
-    local.api().create_partner("Shop").unwrap();
+    let key = local.api().create_partner("Shop").unwrap().key;
+    // So is one behind unfinished bodies. They are enough to outlast the timeout if only their time limit ended them.
+    let hold = "/onsale.channel.v1.SalesService/PlaceHold";
+    for (address, path, count, request, expected) in [
+        (&node.partner_address, hold, FILES / 4 + 8, "GET /", "404"),
+        (&node.http_address, "/v1/log-in", FILES / 4, "GET /healthz", "200"),
+    ] {
+        let unfinished = format!(
+            "POST {path} HTTP/1.1\r\nhost: a\r\nauthorization: Bearer {key}\r\ncontent-type: application/json\r\n\
+             content-length: 99\r\n\r\n{{"
+        );
+        for _ in 0..count {
+            let mut stream = TcpStream::connect(address).unwrap();
+            stream.write_all(unfinished.as_bytes()).unwrap();
+            open.push(stream);
+        }
+        assert_eq!(status(&mut send(address, request)), expected);
+    }
     assert!(!std::fs::read_to_string(&node.log).unwrap().contains("Too many open files"));
 }

@@ -49,6 +49,7 @@ mod profile;
 mod reads;
 mod references;
 mod referrals;
+mod request_body;
 mod revoked_tokens;
 mod routes;
 mod sales;

@@ -8,7 +8,6 @@ use std::time::Duration;
 use futures::Stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use hyper::body::Incoming;
 use onsale_cluster::DateLayer;
 use onsale_cluster::components::InboundConnection;
 use onsale_engine::routing::Router;
@@ -29,6 +28,7 @@ use crate::guard::Guard;
 use crate::lazy::Lazy;
 use crate::meter::Meter;
 use crate::multiplex::Multiplex;
+use crate::request_body::RequestBody;
 use crate::routes::Services;
 use crate::session::Sessions;
 use crate::slow_calls::SlowCalls;
@@ -113,7 +113,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             .max_decoding_message_size(bytes_max + onsale_proto::multiplex::MESSAGE_BYTES);
     let mut others = others.add_service(multiplex).prepare();
     let routes =
-        tower::service_fn(move |request: hyper::Request<Incoming>| services.serve_partner(request, &mut others));
+        tower::service_fn(move |request: hyper::Request<RequestBody>| services.serve_partner(request, &mut others));
     let service = layers.service(routes);
     let drained = async {
         listener::shutdown(&partners).await;

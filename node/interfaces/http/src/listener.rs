@@ -1,7 +1,11 @@
 //! Builds the actix-web service for incoming connections, with their budget and optional TLS.
 
+mod request_body;
+
+use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -20,6 +24,7 @@ use onsale_connections::{Activity, Budget, Call};
 use onsale_tls::{Listener, Tls};
 use tokio::net::TcpStream;
 
+use self::request_body::RequestBody;
 use crate::state::AppState;
 use crate::{payments, routes};
 
@@ -42,16 +47,21 @@ where
     let app = App::new().app_data(app).configure(routes::configure);
     let stream_budget = budget.clone();
     let app = app
-        .wrap_fn(move |request, router| {
-            let (call, budget) = (request.conn_data::<Activity>().map(Activity::begin_call), stream_budget.clone());
+        .wrap_fn(move |mut request, router| {
+            let activity = request.conn_data::<Activity>().cloned().unwrap_or_default();
+            let (call, budget) = (Rc::new(RefCell::new(activity.begin_call())), stream_budget.clone());
+            RequestBody::install(&mut request, &call);
             // Payment webhooks are frequent, so they bypass the router.
             let response = if payments::is_plain_webhook(&request) {
                 Either::Left(Box::pin(payments::serve_webhook(request)))
             } else {
                 Either::Right(router.call(request))
             };
-            // A stream that begins among the last places may be closed again, so that probes always find room.
-            response.map_ok(move |response| with_call(response, call.filter(|_| !budget.is_crowded())))
+            response.map_ok(move |response| {
+                drop(call);
+                // A stream that begins among the last places may be closed again, so that probes always find room.
+                with_call(response, (!budget.is_crowded()).then(|| activity.begin_call()))
+            })
         })
         .into_factory()
         .map_err(|error: Error| error.error_response());

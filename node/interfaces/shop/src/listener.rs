@@ -1,11 +1,13 @@
 //! Accepts the HTTP/1.1 connections of a public port, within its budget, and limits their lifetime. The shop and a
 //! node's built-in HTTPS both use it.
 
+mod request_body;
+
 use std::convert::Infallible;
 use std::error::Error;
 use std::io;
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -22,6 +24,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+pub use self::request_body::RequestBody;
 use crate::address::{self, ConnectionGuard, OpenConnections};
 use crate::config::Config;
 
@@ -55,7 +58,7 @@ impl<'a> Listener<'a> {
     /// are still open, each of which ends after its current response.
     pub fn serve<F, B>(
         self,
-        respond: impl Fn(Request<Incoming>, IpAddr) -> F + Clone + Send + 'static,
+        respond: impl Fn(Request<RequestBody>, IpAddr) -> F + Clone + Send + 'static,
         mut stop: BoxFuture<'a, ()>,
     ) -> BoxFuture<'a, JoinSet<()>>
     where
@@ -123,7 +126,7 @@ struct Accepted {
 }
 
 impl Accepted {
-    async fn serve<F, B>(mut self, stream: Admitted<TcpStream>, respond: impl Fn(Request<Incoming>) -> F)
+    async fn serve<F, B>(mut self, stream: Admitted<TcpStream>, respond: impl Fn(Request<RequestBody>) -> F)
     where
         F: Future<Output = Response<B>>,
         B: Body<Error: Into<Box<dyn Error + Send + Sync>>> + Unpin + 'static,
@@ -136,9 +139,12 @@ impl Accepted {
             },
             None => Box::new(stream),
         };
-        let service = service_fn(move |request| {
-            let call = activity.begin_call();
-            respond(request).map(move |response| Ok::<_, Infallible>(response.map(|body| call.with_body(body))))
+        let service = service_fn(move |request: Request<Incoming>| {
+            let (call, activity) = (Arc::new(Mutex::new(activity.begin_call())), activity.clone());
+            respond(request.map(|body| RequestBody::new(body, &call))).map(move |response| {
+                drop(call);
+                Ok::<_, Infallible>(response.map(|body| activity.begin_call().with_body(body)))
+            })
         });
         let connection = self.http.serve_connection(TokioIo::new(stream), service);
         let mut connection = std::pin::pin!(connection);

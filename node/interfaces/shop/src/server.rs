@@ -12,7 +12,6 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http_body_util::BodyExt as _;
-use hyper::body::Incoming;
 use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method};
 use tokio::sync::Semaphore;
@@ -25,6 +24,7 @@ use crate::error::{Error, Refusal};
 use crate::health::ONLY_IF_SELLING;
 use crate::language::{Language, is_prefix};
 use crate::limit::Limit;
+use crate::listener::RequestBody;
 use crate::metrics::{Metrics, RouteSeries};
 use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
@@ -109,11 +109,11 @@ impl Server {
     }
 
     /// Answers a request that another listener has received.
-    pub fn handle(self, request: hyper::Request<Incoming>, peer: IpAddr) -> BoxFuture<'static, HttpResponse> {
+    pub fn handle(self, request: hyper::Request<RequestBody>, peer: IpAddr) -> BoxFuture<'static, HttpResponse> {
         Box::pin(async move { self.respond(request, peer).await })
     }
 
-    pub(crate) async fn respond(&self, request: hyper::Request<Incoming>, peer: IpAddr) -> HttpResponse {
+    pub(crate) async fn respond(&self, request: hyper::Request<RequestBody>, peer: IpAddr) -> HttpResponse {
         let (head, body) = request.into_parts();
         if let Some(response) = self.sales_health(&head) {
             return response.finish_private(&head.headers, &[]);
@@ -154,7 +154,7 @@ impl Server {
         &self,
         route: Option<&'static Route>,
         mut head: Parts,
-        body: Incoming,
+        body: RequestBody,
         peer: IpAddr,
     ) -> HttpResponse {
         let is_post = head.method == Method::POST;
@@ -376,7 +376,7 @@ async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
 }
 
 /// Reads a form, or returns the status with which to refuse it.
-async fn read_body(mut body: Incoming) -> Result<Bytes, u16> {
+async fn read_body(mut body: RequestBody) -> Result<Bytes, u16> {
     let deadline = tokio::time::Instant::now() + BODY_TIMEOUT;
     let (mut bytes, mut length) = (Vec::<u8>::new(), 0);
     while let Some(frame) = tokio::time::timeout_at(deadline, body.frame()).await.map_err(|_| 408_u16)? {

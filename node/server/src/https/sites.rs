@@ -11,7 +11,7 @@ use hyper::header::{self, HeaderValue};
 use hyper::{HeaderMap, Request, StatusCode, Version};
 use hyper_util::rt::TokioIo;
 use onsale_engine::forward::{CALLER_HEADER, HOP_HEADER};
-use onsale_shop::address;
+use onsale_shop::{RequestBody, address};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -33,7 +33,7 @@ pub(super) struct Sites {
 }
 
 impl Sites {
-    pub async fn respond(&self, request: Request<Incoming>, peer: IpAddr, is_secure: bool) -> Response {
+    pub async fn respond(&self, request: Request<RequestBody>, peer: IpAddr, is_secure: bool) -> Response {
         let name = request.headers().get(header::HOST).and_then(|it| it.to_str().ok());
         let Some(host) = name.and_then(|name| self.hosts.find(name)) else {
             return text(StatusCode::MISDIRECTED_REQUEST, "This server has no site at this address.\n");
@@ -55,7 +55,7 @@ impl Sites {
         })
     }
 
-    async fn call_shop(&self, request: Request<Incoming>, peer: IpAddr) -> anyhow::Result<Response> {
+    async fn call_shop(&self, request: Request<RequestBody>, peer: IpAddr) -> anyhow::Result<Response> {
         let mut running = self.shop.clone();
         loop {
             let shop = running.borrow_and_update().clone();
@@ -67,7 +67,7 @@ impl Sites {
     }
 
     /// Streams both bodies. Each request has its own connection, so that none can run into another client's.
-    async fn call_console(&self, mut request: Request<Incoming>, peer: IpAddr) -> anyhow::Result<Response> {
+    async fn call_console(&self, mut request: Request<RequestBody>, peer: IpAddr) -> anyhow::Result<Response> {
         let client = address::client(peer, request.headers(), &self.settings.trusted_proxies);
         name_client(request.headers_mut(), client)?;
         *request.version_mut() = Version::HTTP_11;

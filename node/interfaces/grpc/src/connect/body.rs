@@ -8,7 +8,7 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::bufread::{GzEncoder, MultiGzDecoder};
 use http_body_util::{BodyExt as _, Full, StreamBody};
-use hyper::body::{Frame, Incoming};
+use hyper::body::Frame;
 use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 use hyper::{Response, Version};
 use prost_reflect::MessageDescriptor;
@@ -21,6 +21,7 @@ use super::cache::{Cache, Lookup};
 use super::{JSON, PROTO};
 use crate::direct::{PREFIX_BYTES, prefix};
 use crate::json::{self, Style};
+use crate::request_body::RequestBody;
 use crate::status;
 
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -175,12 +176,12 @@ fn inflate(compressed: &[u8], bytes_max: usize) -> Result<Vec<u8>, Status> {
 /// A request's body. Over HTTP/1.1, its unread rest is discarded when it is dropped. Otherwise the connection would be
 /// reset, and a refused caller might never see the reason.
 pub struct Upload {
-    unread: Option<Incoming>,
+    unread: Option<RequestBody>,
     version: Version,
 }
 
 impl Upload {
-    pub fn new(body: Incoming, version: Version) -> Upload {
+    pub fn new(body: RequestBody, version: Version) -> Upload {
         Upload { unread: Some(body), version }
     }
 
@@ -190,7 +191,8 @@ impl Upload {
             let Some(frame) = body.frame().await else {
                 break;
             };
-            let frame = frame.map_err(|error| status::bad_field("body", format!("is incomplete: {error}")))?;
+            let frame =
+                frame.map_err(|error| status::bad_field("body", format!("is incomplete: {}", error.message())))?;
             let data = frame.into_data().unwrap_or_default();
             if bytes.len() + data.len() > bytes_max {
                 return Err(status::too_large(bytes_max));

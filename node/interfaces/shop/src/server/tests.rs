@@ -268,6 +268,33 @@ async fn silent_connections_give_way_to_a_request() {
 }
 
 #[tokio::test]
+async fn unfinished_forms_give_way_to_a_request() {
+    let shop = Fixture::start().await;
+    let mut unfinished = Vec::new();
+    for _ in 0..4 {
+        let mut stream = TcpStream::connect(shop.address).await.unwrap();
+        let head = "POST /en/form/send HTTP/1.1\r\nhost: inner\r\nexpect: 100-continue\r\ncontent-length: 3\r\n\r\n";
+        stream.write_all(head.as_bytes()).await.unwrap();
+        // This shows that the shop is waiting for the body.
+        let mut interim = [0; 25];
+        stream.read_exact(&mut interim).await.unwrap();
+        assert_eq!(&interim, b"HTTP/1.1 100 Continue\r\n\r\n");
+        unfinished.push(stream);
+    }
+    assert_eq!(status_of(&shop.send("GET /en", "", "").await), "200");
+    // Only one had to go. Their time limit would have ended them all with 408.
+    let mut answered = 0;
+    for mut stream in unfinished {
+        let mut line = [0; 12];
+        if stream.write_all(b"a=b").await.is_ok() && stream.read_exact(&mut line).await.is_ok() {
+            assert_ne!(&line, b"HTTP/1.1 408");
+            answered += 1;
+        }
+    }
+    assert!((1..4).contains(&answered), "{answered}");
+}
+
+#[tokio::test]
 async fn form_handler_outlives_its_connection() {
     let (sender, finished) = tokio::sync::oneshot::channel();
     let handler = async move {
