@@ -7,9 +7,13 @@
 //! As in CoDel, only a *standing* delay counts: one that consecutive probes have seen. The limit then falls in
 //! proportion to the delay, and it rises by small steps while the delay is short.
 
+mod return_line;
+
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::{Duration, Instant};
+
+pub use self::return_line::{ReturnLine, ReturnPace, scatter};
 
 pub const PROBE_EVERY: Duration = Duration::from_millis(100);
 

@@ -23,7 +23,7 @@ use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
 use std::time::Duration;
 
 use onsale_api::shedding::Class;
-use onsale_units::overload::{ConcurrencyLimit, PROBE_EVERY, Share};
+use onsale_units::overload::{ConcurrencyLimit, PROBE_EVERY, Share, scatter};
 use tokio::time::{Instant, sleep_until};
 
 use crate::gateway::Gateway;
@@ -87,38 +87,41 @@ impl Shedder {
     /// Admits or refuses one call, and counts it. A call without a class is essential, and always admitted.
     #[inline]
     pub fn admit(&self, class: Option<Class>) -> Result<(), Shed> {
-        let Some(class) = class else { return Ok(()) };
-        if class.depth() <= self.blocked.load(Relaxed) {
-            return Err(self.refuse(class, RETRY_MS));
-        }
-        if self.is_over_limit(class) {
-            self.rationed.fetch_max(class.depth(), Relaxed);
-            return Err(self.refuse(class, RATIONED_RETRY_MS));
-        }
-        if class.is_read() {
-            self.reads.fetch_add(1, Relaxed);
-        }
-        Ok(())
+        self.decide(class, || false, || 0)
     }
 
     /// Like `admit`, for a call whose caller waits for this one answer, for `timeout` at most.
     #[inline]
     pub fn admit_call(&self, class: Option<Class>, timeout: impl FnOnce() -> Option<Duration>) -> Result<(), Shed> {
-        match class {
-            Some(class) if class != Class::Payments && class.depth() > self.blocked.load(Relaxed) => {
-                if self.is_over_limit(class) || self.would_wait_too_long(timeout) {
-                    self.rationed.fetch_max(class.depth(), Relaxed);
-                    let shed = self.refuse(class, RATIONED_RETRY_MS);
-                    let retry_after_ms = shed.retry_after_ms.max(self.crowd.reserve_return(Instant::now()));
-                    return Err(Shed { retry_after_ms, ..shed });
-                }
-                if class.is_read() {
-                    self.reads.fetch_add(1, Relaxed);
-                }
-            }
-            _ => self.admit(class)?,
+        if class == Some(Class::Payments) {
+            self.admit(class)?;
+        } else {
+            self.decide(class, || self.would_wait_too_long(timeout), || self.crowd.reserve_return(Instant::now()))?;
         }
         self.crowd.observe_admitted();
+        Ok(())
+    }
+
+    /// `is_late` is a further reason to ration the call, and `return_ms` is the least delay of a rationed call.
+    #[inline]
+    fn decide(
+        &self,
+        class: Option<Class>,
+        is_late: impl FnOnce() -> bool,
+        return_ms: impl FnOnce() -> u32,
+    ) -> Result<(), Shed> {
+        let Some(class) = class else { return Ok(()) };
+        if class.depth() <= self.blocked.load(Relaxed) {
+            return Err(self.refuse(class, RETRY_MS));
+        }
+        if self.is_over_limit(class) || is_late() {
+            self.rationed.fetch_max(class.depth(), Relaxed);
+            let retry_after_ms = self.refuse(class, RATIONED_RETRY_MS).retry_after_ms.max(return_ms());
+            return Err(Shed { class, retry_after_ms });
+        }
+        if class.is_read() {
+            self.reads.fetch_add(1, Relaxed);
+        }
         Ok(())
     }
 
@@ -179,7 +182,7 @@ impl Shedder {
     #[cold]
     fn refuse(&self, class: Class, min_ms: u32) -> Shed {
         let before = self.shed[class as usize].fetch_add(1, Relaxed);
-        Shed { class, retry_after_ms: min_ms + crowd::scatter(before, min_ms.into()) as u32 }
+        Shed { class, retry_after_ms: min_ms + scatter(before, min_ms.into()) as u32 }
     }
 
     fn set(&self, manual: u8, pressure: &pressure::Pressure) {

@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use onsale_units::overload::{ReturnLine, ReturnPace, scatter};
 use tokio::time::Instant;
 
 /// Fewer connections are no crowd, however slow the machine is.
@@ -15,12 +16,7 @@ const CONNECTIONS_MIN: u64 = 128;
 /// The delay of the run queue, as a part of the caller's timeout, at which refusals begin. A call passes through the
 /// queue about ten times. At twice this delay, every call is refused.
 const DELAY_PER_MILLE: u64 = 40;
-/// Refused callers return at this part of the rate of admitted calls, and at least at the minimum.
-const RETURNS_PERCENT: u64 = 20;
-const RETURNS_PER_S_MIN: u64 = 100;
-const RETURN_MS_MAX: u64 = 30_000;
-/// The times already given out are forgotten after this many probes without a refusal.
-const CALM_PROBES: u64 = 20;
+const RETURNS: ReturnPace = ReturnPace { percent: 20, per_s_min: 100, wait_max: Duration::from_secs(30) };
 
 /// Any thread may ask it, but only one task may probe. Times are in microseconds since `created`.
 pub struct Crowd {
@@ -34,11 +30,7 @@ pub struct Crowd {
     standing_us: AtomicU64,
     /// Counts the calls that might be refused for the delay.
     draws: AtomicU64,
-    /// The calls since the last probe, and their recent peak rate.
-    admitted: AtomicU64,
-    admitted_per_s: AtomicU64,
-    last_return_us: AtomicU64,
-    calm_probes: AtomicU64,
+    returns: ReturnLine,
 }
 
 impl Crowd {
@@ -51,10 +43,7 @@ impl Crowd {
             last_delay_us: AtomicU64::new(0),
             standing_us: AtomicU64::new(0),
             draws: AtomicU64::new(0),
-            admitted: AtomicU64::new(0),
-            admitted_per_s: AtomicU64::new(0),
-            last_return_us: AtomicU64::new(0),
-            calm_probes: AtomicU64::new(0),
+            returns: ReturnLine::new(RETURNS, now.into_std()),
         }
     }
 
@@ -68,7 +57,7 @@ impl Crowd {
     }
 
     pub(super) fn observe_admitted(&self) {
-        self.admitted.fetch_add(1, Relaxed);
+        self.returns.observe_admitted();
     }
 
     /// Returns whether there are enough connections to overload a node.
@@ -87,15 +76,7 @@ impl Crowd {
 
     /// Takes the next free time to return, and returns the milliseconds until then.
     pub(super) fn reserve_return(&self, now: Instant) -> u32 {
-        self.calm_probes.store(0, Relaxed);
-        let per_s = (self.admitted_per_s.load(Relaxed) * RETURNS_PERCENT / 100).max(RETURNS_PER_S_MIN);
-        let (now_us, spacing_us) = (self.micros(now), 1_000_000 / per_s);
-        let wait_ms = self.last_return_us.fetch_max(now_us, Relaxed).saturating_sub(now_us) / 1_000;
-        if wait_ms >= RETURN_MS_MAX {
-            return (RETURN_MS_MAX - scatter(self.draws.fetch_add(1, Relaxed), RETURN_MS_MAX / 2)) as u32;
-        }
-        self.last_return_us.fetch_add(spacing_us, Relaxed);
-        wait_ms as u32
+        self.returns.reserve(now.into_std()).as_millis() as u32
     }
 
     pub(super) fn expect_probe(&self, due: Instant) {
@@ -108,21 +89,12 @@ impl Crowd {
         self.standing_us.store(self.last_delay_us.swap(delay_us, Relaxed).min(delay_us), Relaxed);
         self.probe_due_us.store(u64::MAX, Relaxed);
         self.closed.fetch_sub(self.closed.load(Relaxed).div_ceil(8), Relaxed);
-        let per_s = self.admitted.swap(0, Relaxed) * 1_000_000 / (period.as_micros() as u64 + delay_us);
-        self.admitted_per_s.store(per_s.max(self.admitted_per_s.load(Relaxed) * 15 / 16), Relaxed);
-        if self.calm_probes.fetch_add(1, Relaxed) >= CALM_PROBES {
-            self.last_return_us.store(0, Relaxed);
-        }
+        self.returns.record_probe(period + delay);
     }
 
     fn micros(&self, at: Instant) -> u64 {
         at.saturating_duration_since(self.created).as_micros() as u64
     }
-}
-
-/// Spreads consecutive numbers evenly below `range`. 37 and 64 are coprime, so they reach all 64 steps, far apart.
-pub(super) fn scatter(number: u64, range: u64) -> u64 {
-    range * (number % 64 * 37 % 64) / 64
 }
 
 #[cfg(test)]
@@ -160,18 +132,5 @@ mod tests {
         assert!(crowd.is_present());
         crowd.record_probe(PERIOD, ms(0));
         assert!(!crowd.is_present());
-    }
-
-    #[test]
-    fn returns_are_spaced_by_the_admitted_rate_bounded_and_forgotten() {
-        let now = Instant::now();
-        let crowd = Crowd::new(now);
-        assert_eq!([(); 3].map(|()| crowd.reserve_return(now)), [0, 10, 20]);
-        (0..500).for_each(|_| crowd.observe_admitted());
-        crowd.record_probe(PERIOD, ms(0));
-        assert_eq!([(); 3].map(|()| crowd.reserve_return(now)), [30, 31, 32]);
-        assert_eq!((0..40_000).map(|_| crowd.reserve_return(now)).max(), Some(30_000));
-        (0..21).for_each(|_| crowd.record_probe(PERIOD, ms(0)));
-        assert_eq!(crowd.reserve_return(now), 0);
     }
 }
