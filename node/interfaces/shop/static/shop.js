@@ -93,10 +93,11 @@ if (arrival?.transferSize === 0 && arrival.type !== "reload" && !arrival.workerS
   );
 }
 
-// The random delay keeps waiting buyers from returning all at once.
+// The random delay keeps waiting buyers from returning all at once. It extends no wait beyond 30 seconds.
 const retry = document.querySelector("[data-retry-after]");
 if (retry instanceof HTMLElement) {
-  const delayMs = Number(retry.dataset.retryAfter) * 1000 * (1 + 2 * Math.random());
+  const advisedS = Number(retry.dataset.retryAfter);
+  const delayMs = Math.max(advisedS, Math.min(advisedS + 6 * Math.random(), 30)) * 1000;
   setTimeout(() => (retry instanceof HTMLFormElement ? retry.requestSubmit() : location.reload()), delayMs);
 }
 
