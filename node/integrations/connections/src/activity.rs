@@ -1,5 +1,5 @@
 //! Tracks whether a connection is in use. It is *idle* while its server owes the client nothing: no call is being
-//! processed, and no stream is waiting for its next message. A response that waits for the client leaves it idle.
+//! processed, and no stream is waiting for its next message. A call that waits for the client leaves it idle.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub(crate) struct State {
 
 /// Keeps a connection from being idle until it is dropped.
 pub struct Call {
-    activity: Activity,
+    pub(crate) activity: Activity,
     is_counted: bool,
 }
 
@@ -97,7 +97,7 @@ impl Call {
         polled
     }
 
-    fn set_counted(&mut self, is_counted: bool) {
+    pub(crate) fn set_counted(&mut self, is_counted: bool) {
         let Some(state) = &self.activity.0 else {
             return;
         };

@@ -12,6 +12,7 @@ mod activity;
 mod admitted;
 mod budget;
 mod port;
+mod request_body;
 #[cfg(test)]
 mod tests;
 
@@ -19,3 +20,4 @@ pub use self::activity::{Activity, Call, ResponseBody};
 pub use self::admitted::Admitted;
 pub use self::budget::Budget;
 pub use self::port::{Port, raise_file_limit};
+pub use self::request_body::{Handling, RequestBody};

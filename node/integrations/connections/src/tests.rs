@@ -3,12 +3,15 @@
 use std::task::Poll;
 use std::time::Duration;
 
+use futures::channel::mpsc;
+use futures::stream::pending;
+use futures::{FutureExt as _, StreamExt as _};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::admitted::{CHECK_INTERVAL, IDLE_MAX, STALL_MAX};
-use crate::{Activity, Budget, Port};
+use crate::{Activity, Budget, Handling, Port};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -125,6 +128,32 @@ async fn stream_is_idle_only_while_it_waits_for_its_client() {
     assert!(stream.observe(Poll::Ready(())).is_ready());
     assert!(timeout(3 * SECOND, echo.activity.idle_for(SECOND)).await.is_ok());
     assert!(timeout(IDLE_MAX, Activity::default().idle_for(SECOND)).await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn call_is_idle_only_while_it_waits_for_its_body() {
+    let echo = Echo::open(&Budget::new(Port::Partners)).await;
+    let becomes_idle = || timeout(3 * SECOND, echo.activity.idle_for(SECOND)).map(|result| result.is_ok());
+    let handling = Handling::begin(&echo.activity);
+    let (client, parts) = mpsc::unbounded::<u8>();
+    let (mut body, mut abandoned) = (handling.with_request(parts), handling.with_request(pending::<u8>()));
+    assert!(!becomes_idle().await);
+
+    assert_eq!(body.next().now_or_never(), None);
+    assert!(becomes_idle().await);
+    client.unbounded_send(1).unwrap();
+    assert_eq!(body.next().await, Some(1));
+    assert!(!becomes_idle().await);
+    drop(client);
+    assert_eq!(body.next().await, None);
+    assert!(!becomes_idle().await);
+
+    // A body that is discarded during the response no longer affects the call.
+    let response = handling.respond();
+    assert_eq!(abandoned.next().now_or_never(), None);
+    assert!(!becomes_idle().await);
+    drop((response, abandoned));
+    assert!(becomes_idle().await);
 }
 
 #[tokio::test(start_paused = true)]

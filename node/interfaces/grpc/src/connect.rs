@@ -26,8 +26,8 @@ use self::body::{Codec, ConvertedSeatMaps, Format, Upload};
 use crate::deadline::TIMEOUT_MS_MAX;
 use crate::json::{self, Style};
 use crate::metrics::Method;
-use crate::request_body::RequestBody;
 use crate::status;
+use crate::timed_body::TimedBody;
 
 const JSON: &str = "application/json";
 const PROTO: &str = "application/proto";
@@ -49,17 +49,17 @@ pub struct Connect {
 }
 
 /// Returns whether an HTTP/2 request is gRPC.
-pub(crate) fn is_grpc(request: &Request<RequestBody>) -> bool {
+pub(crate) fn is_grpc(request: &Request<TimedBody>) -> bool {
     request.headers().get(CONTENT_TYPE).is_some_and(|media| media.as_bytes().starts_with(b"application/grpc"))
 }
 
 impl Connect {
-    pub fn serve(&self, request: Request<RequestBody>) -> BoxFuture<'static, Result<Response<Body>, Infallible>> {
+    pub fn serve(&self, request: Request<TimedBody>) -> BoxFuture<'static, Result<Response<Body>, Infallible>> {
         let connect = self.clone();
         Box::pin(async move { Ok(connect.call(request).await.unwrap_or_else(|error| error)) })
     }
 
-    async fn call(mut self, request: Request<RequestBody>) -> Result<Response<Body>, Response<Body>> {
+    async fn call(mut self, request: Request<TimedBody>) -> Result<Response<Body>, Response<Body>> {
         let (mut head, incoming) = request.into_parts();
         let upload = Upload::new(incoming, head.version);
         let is_http1 = head.version < hyper::Version::HTTP_2;

@@ -7,7 +7,7 @@ mod executor;
 use std::cell::RefCell;
 use std::convert::Infallible;
 use std::pin::{Pin, pin};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use onsale_cluster::components::{ClientIdentity, InboundConnection};
-use onsale_connections::{Activity, Call, ResponseBody};
+use onsale_connections::{Activity, Handling, RequestBody, ResponseBody};
 use onsale_engine::shedding::Shedder;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
@@ -31,7 +31,7 @@ use self::authority::AuthorityFilter;
 use self::executor::Executor;
 use crate::connect::{Connect, is_grpc};
 use crate::metrics::{Method, RpcMetrics};
-use crate::request_body::RequestBody;
+use crate::timed_body::TimedBody;
 use crate::{Partners, deadline};
 
 const LOG_TARGET: &str = "onsale::grpc::listener";
@@ -51,6 +51,8 @@ const HEAD_BYTES_MAX: usize = 32 << 10;
 /// How the paths begin whose requests are streams of messages.
 const STREAMING_SERVICES: [&str; 3] =
     ["/onsale.channel.v1.MultiplexService/", "/onsale.channel.v1.SessionService/", "/grpc.reflection."];
+/// How the paths of the streams begin that need no key. They leave a connection idle, or anyone could fill the port.
+const KEYLESS_STREAMS: [&str; 2] = ["/grpc.reflection.", "/grpc.health.v1.Health/Watch"];
 
 /// Serves each connection with a clone of `service`, which must always be ready. Stops accepting at shutdown, and
 /// returns when all connections have ended.
@@ -60,7 +62,7 @@ pub async fn serve<S>(
     connect: Connect,
     incoming: impl Stream<Item = std::io::Result<InboundConnection>>,
 ) where
-    S: Service<Request<RequestBody>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<TimedBody>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
     // Each connection holds a receiver, so this both signals the shutdown and shows when all have ended.
@@ -109,7 +111,7 @@ fn serve_http2<S>(
     mut close_signal: watch::Receiver<()>,
 ) -> BoxFuture<'static, hyper::Result<()>>
 where
-    S: Service<Request<RequestBody>, Response = Response<Body>, Error = Infallible> + Send + 'static,
+    S: Service<Request<TimedBody>, Response = Response<Body>, Error = Infallible> + Send + 'static,
     S::Future: Send,
 {
     let (service, certified) = (RefCell::new(service), io.io.certified.clone());
@@ -121,11 +123,11 @@ where
         add_identity(&mut request, &certified);
         let (request, call) = begin_call(&call_activity, request);
         if !is_grpc(&request) {
-            return Either::Right(tracked(&call_activity, call, connect.serve(request)));
+            return Either::Right(tracked(call, connect.serve(request)));
         }
         call_executor.set_next_is_short(Method::from_path(request.uri().path()).is_short());
         let limit = deadline::header_timeout(request.headers());
-        Either::Left(tracked(&call_activity, call, with_timeout(limit, service.borrow_mut().call(request))))
+        Either::Left(tracked(call, with_timeout(limit, service.borrow_mut().call(request))))
     });
     let http = http2_builder(streams_max, executor.clone());
     let connection = http.serve_connection(TokioIo::new(io), calls);
@@ -150,7 +152,7 @@ fn serve_http1(
     let calls = service_fn(move |mut request: Request<Incoming>| {
         add_identity(&mut request, &certified);
         let (request, call) = begin_call(&activity, request);
-        tracked(&activity, call, connect.serve(request))
+        tracked(call, connect.serve(request))
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -168,29 +170,30 @@ fn serve_http1(
     })
 }
 
-fn begin_call(activity: &Activity, request: Request<Incoming>) -> (Request<RequestBody>, Arc<Mutex<Call>>) {
-    let call = Arc::new(Mutex::new(activity.begin_call()));
-    let path = request.uri().path();
-    let is_stream = STREAMING_SERVICES.iter().any(|prefix| path.starts_with(prefix));
-    let wrap = |body| if is_stream { RequestBody::stream(body) } else { RequestBody::message(body, &call) };
-    let request = request.map(wrap);
+fn begin_call(activity: &Activity, request: Request<Incoming>) -> (Request<TimedBody>, Handling) {
+    let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| request.uri().path().starts_with(prefix));
+    let (is_stream, is_keyless) = (is_among(&STREAMING_SERVICES), is_among(&KEYLESS_STREAMS));
+    let mut call = Handling::begin(activity);
+    if is_keyless {
+        // Only its beginning is a use of the connection.
+        call = Handling::begin(&Activity::default());
+    }
+    let request = request.map(|body| {
+        if is_stream {
+            TimedBody::stream(RequestBody::untracked(body))
+        } else {
+            TimedBody::message(call.with_request(body))
+        }
+    });
     (request, call)
 }
 
 /// Keeps the connection in use until the response has ended, so that no call or stream is closed to make room.
-fn tracked<F>(
-    activity: &Activity,
-    call: Arc<Mutex<Call>>,
-    response: F,
-) -> impl Future<Output = Result<Response<ResponseBody<Body>>, Infallible>> + use<F>
+fn tracked<F>(call: Handling, response: F) -> impl Future<Output = Result<Response<ResponseBody<Body>>, Infallible>>
 where
     F: Future<Output = Result<Response<Body>, Infallible>>,
 {
-    let activity = activity.clone();
-    response.map(move |result| {
-        drop(call);
-        result.map(|response| response.map(|body| activity.begin_call().with_body(body)))
-    })
+    response.map(move |result| result.map(|response| response.map(|body| call.respond().with_body(body))))
 }
 
 fn add_identity(request: &mut Request<Incoming>, certified: &ClientIdentity) {

@@ -28,10 +28,10 @@ use crate::guard::Guard;
 use crate::lazy::Lazy;
 use crate::meter::Meter;
 use crate::multiplex::Multiplex;
-use crate::request_body::RequestBody;
 use crate::routes::Services;
 use crate::session::Sessions;
 use crate::slow_calls::SlowCalls;
+use crate::timed_body::TimedBody;
 use crate::vault::VaultReads;
 use crate::waiting_room::{Admission, Rooms};
 use crate::{Partners, Port, error_details, json, listener};
@@ -113,7 +113,7 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
             .max_decoding_message_size(bytes_max + onsale_proto::multiplex::MESSAGE_BYTES);
     let mut others = others.add_service(multiplex).prepare();
     let routes =
-        tower::service_fn(move |request: hyper::Request<RequestBody>| services.serve_partner(request, &mut others));
+        tower::service_fn(move |request: hyper::Request<TimedBody>| services.serve_partner(request, &mut others));
     let service = layers.service(routes);
     let drained = async {
         listener::shutdown(&partners).await;

@@ -1,30 +1,25 @@
 //! Builds the actix-web service for incoming connections, with their budget and optional TLS.
 
-mod request_body;
-
-use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use actix_http::error::DispatchError;
-use actix_http::{Extensions, HttpService, KeepAlive, Protocol};
+use actix_http::{BoxedPayloadStream, Extensions, HttpService, KeepAlive, Protocol};
 use actix_service::{IntoServiceFactory as _, ServiceFactory, ServiceFactoryExt as _, fn_service, map_config};
 use actix_web::body::{BodySize, BoxBody, MessageBody};
-use actix_web::dev::{AppConfig, Service as _, ServiceResponse};
+use actix_web::dev::{AppConfig, Payload, Service as _, ServiceRequest, ServiceResponse};
 use actix_web::web::{Bytes, Data};
-use actix_web::{App, Error};
+use actix_web::{App, Error, HttpMessage as _};
 use futures::TryFutureExt as _;
 use futures::future::Either;
 use onsale_cluster::components::InboundConnection;
-use onsale_connections::{Activity, Budget, Call};
+use onsale_connections::{Activity, Budget, Call, Handling};
 use onsale_tls::{Listener, Tls};
 use tokio::net::TcpStream;
 
-use self::request_body::RequestBody;
 use crate::state::AppState;
 use crate::{payments, routes};
 
@@ -49,19 +44,16 @@ where
     let app = app
         .wrap_fn(move |mut request, router| {
             let activity = request.conn_data::<Activity>().cloned().unwrap_or_default();
-            let (call, budget) = (Rc::new(RefCell::new(activity.begin_call())), stream_budget.clone());
-            RequestBody::install(&mut request, &call);
+            let (call, budget) = (Handling::begin(&activity), stream_budget.clone());
+            track_body(&mut request, &call);
             // Payment webhooks are frequent, so they bypass the router.
             let response = if payments::is_plain_webhook(&request) {
                 Either::Left(Box::pin(payments::serve_webhook(request)))
             } else {
                 Either::Right(router.call(request))
             };
-            response.map_ok(move |response| {
-                drop(call);
-                // A stream that begins among the last places may be closed again, so that probes always find room.
-                with_call(response, (!budget.is_crowded()).then(|| activity.begin_call()))
-            })
+            // A stream that begins among the last places may be closed again, so that probes always find room.
+            response.map_ok(move |response| with_call(response, (!budget.is_crowded()).then(|| call.respond())))
         })
         .into_factory()
         .map_err(|error: Error| error.error_response());
@@ -92,6 +84,15 @@ async fn handshake(
         None => accepted,
     };
     Ok((accepted, Protocol::Http1, peer))
+}
+
+/// Leaves the connection idle while the call waits for the request's body, if it has one.
+fn track_body(request: &mut ServiceRequest, call: &Handling) {
+    let body = request.take_payload();
+    if !matches!(body, Payload::None) {
+        let body: BoxedPayloadStream = Box::pin(call.with_request(body));
+        request.set_payload(Payload::from(body));
+    }
 }
 
 /// Continues a call while its response streams.

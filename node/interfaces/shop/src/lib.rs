@@ -73,7 +73,7 @@ mod waitlist;
 
 pub use config::Config;
 pub use language::{CATALOGUE, install_translations, languages};
-pub use listener::{Connection, Handshake, Listener, RequestBody};
+pub use listener::{Connection, Handshake, Listener};
 pub use preview::preview_path;
 pub use queue::Screening;
 pub use server::Server;

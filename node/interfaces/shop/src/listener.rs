@@ -1,13 +1,11 @@
 //! Accepts the HTTP/1.1 connections of a public port, within its budget, and limits their lifetime. The shop and a
 //! node's built-in HTTPS both use it.
 
-mod request_body;
-
 use std::convert::Infallible;
 use std::error::Error;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -17,14 +15,13 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use onsale_connections::{Admitted, Budget, Port};
+use onsale_connections::{Admitted, Budget, Handling, Port, RequestBody};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-pub use self::request_body::RequestBody;
 use crate::address::{self, ConnectionGuard, OpenConnections};
 use crate::config::Config;
 
@@ -140,11 +137,9 @@ impl Accepted {
             None => Box::new(stream),
         };
         let service = service_fn(move |request: Request<Incoming>| {
-            let (call, activity) = (Arc::new(Mutex::new(activity.begin_call())), activity.clone());
-            respond(request.map(|body| RequestBody::new(body, &call))).map(move |response| {
-                drop(call);
-                Ok::<_, Infallible>(response.map(|body| activity.begin_call().with_body(body)))
-            })
+            let call = Handling::begin(&activity);
+            let response = respond(request.map(|body| call.with_request(body)));
+            response.map(move |response| Ok::<_, Infallible>(response.map(|body| call.respond().with_body(body))))
         });
         let connection = self.http.serve_connection(TokioIo::new(stream), service);
         let mut connection = std::pin::pin!(connection);

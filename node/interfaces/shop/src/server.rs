@@ -14,6 +14,7 @@ use futures::future::BoxFuture;
 use http_body_util::BodyExt as _;
 use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method};
+use onsale_connections::RequestBody;
 use tokio::sync::Semaphore;
 
 use self::load::Load;
@@ -24,7 +25,6 @@ use crate::error::{Error, Refusal};
 use crate::health::ONLY_IF_SELLING;
 use crate::language::{Language, is_prefix};
 use crate::limit::Limit;
-use crate::listener::RequestBody;
 use crate::metrics::{Metrics, RouteSeries};
 use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};

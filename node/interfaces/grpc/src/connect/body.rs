@@ -21,8 +21,8 @@ use super::cache::{Cache, Lookup};
 use super::{JSON, PROTO};
 use crate::direct::{PREFIX_BYTES, prefix};
 use crate::json::{self, Style};
-use crate::request_body::RequestBody;
 use crate::status;
+use crate::timed_body::TimedBody;
 
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(2);
@@ -176,12 +176,12 @@ fn inflate(compressed: &[u8], bytes_max: usize) -> Result<Vec<u8>, Status> {
 /// A request's body. Over HTTP/1.1, its unread rest is discarded when it is dropped. Otherwise the connection would be
 /// reset, and a refused caller might never see the reason.
 pub struct Upload {
-    unread: Option<RequestBody>,
+    unread: Option<TimedBody>,
     version: Version,
 }
 
 impl Upload {
-    pub fn new(body: RequestBody, version: Version) -> Upload {
+    pub fn new(body: TimedBody, version: Version) -> Upload {
         Upload { unread: Some(body), version }
     }
 
