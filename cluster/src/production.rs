@@ -46,7 +46,7 @@ impl Net for Tcp {
 
     async fn listen(&self, address: &str) -> io::Result<Incoming> {
         let addresses: Vec<_> = lookup_host(address).await?.collect();
-        let listener = TcpListener::from_std(crate::socket::listen(&addresses[..])?)?;
+        let listener = TcpListener::from_std(crate::socket::listen_for_calls(&addresses[..])?)?;
         let accepted = TcpListenerStream::new(listener).map(|accepted| {
             let stream = accepted?;
             stream.set_nodelay(true)?;

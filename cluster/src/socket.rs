@@ -5,23 +5,35 @@ use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use tokio::net::TcpSocket;
 
-/// The standard library's backlog is 128. A client beyond the backlog waits a second before it tries again.
-const BACKLOG: u32 = 4096;
+/// Browsers connect in bursts. A client beyond the backlog waits a second before it tries again.
+const BROWSERS_BACKLOG: u32 = 4096;
+/// Partners keep their connections, and replace one whose call timed out. On an overloaded node, a long backlog would
+/// make every new connection time out as well, so that the node would never recover.
+const CALLERS_BACKLOG: u32 = 128;
 
 /// Listens on the first usable address, with a backlog that suits a burst of new connections. Needs a runtime.
 pub fn listen(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
+    bind_first(address, BROWSERS_BACKLOG)
+}
+
+/// Like `listen`, with the short backlog for partners and peers.
+pub(crate) fn listen_for_calls(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
+    bind_first(address, CALLERS_BACKLOG)
+}
+
+fn bind_first(address: impl ToSocketAddrs, backlog: u32) -> io::Result<TcpListener> {
     let mut bound = Err(io::ErrorKind::AddrNotAvailable.into());
     for address in address.to_socket_addrs()? {
-        bound = bound.or_else(|_| bind(address));
+        bound = bound.or_else(|_| bind(address, backlog));
     }
     bound
 }
 
-fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+fn bind(address: SocketAddr, backlog: u32) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
-    socket.listen(BACKLOG)?.into_std()
+    socket.listen(backlog)?.into_std()
 }
 
 #[cfg(test)]
@@ -35,5 +47,13 @@ mod tests {
         let address = listener.local_addr().unwrap();
         let connect = |_: &u32| TcpStream::connect_timeout(&address, Duration::from_secs(5)).is_ok();
         assert_eq!((0..300).take_while(connect).count(), 300);
+    }
+
+    #[tokio::test]
+    async fn callers_beyond_a_short_backlog_stay_unconnected() {
+        let listener = super::listen_for_calls("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        let connect = |_: &u32| TcpStream::connect_timeout(&address, Duration::from_millis(500)).is_ok();
+        assert!((100..200).contains(&(0..300).take_while(connect).count()));
     }
 }
