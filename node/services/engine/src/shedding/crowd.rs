@@ -15,8 +15,8 @@ use tokio::time::Instant;
 const CONNECTIONS_MIN: u64 = 128;
 /// The delay of the run queue, as a part of the caller's timeout, at which refusals begin. A call passes through the
 /// queue about ten times. At twice this delay, every call is refused.
-const DELAY_PER_MILLE: u64 = 40;
-const RETURNS: ReturnPace = ReturnPace { percent: 20, per_s_min: 100, wait_max: Duration::from_secs(30) };
+const DELAY_PER_MILLE: u64 = 70;
+const RETURNS: ReturnPace = ReturnPace { percent: 8, per_s_min: 30, wait_max: Duration::from_secs(30) };
 
 /// Any thread may ask it, but only one task may probe. Times are in microseconds since `created`.
 pub struct Crowd {
@@ -112,13 +112,13 @@ mod tests {
         let now = Instant::now();
         let crowd = Crowd::new(now);
         let refused = |timeout_ms, at| (0..64).filter(|_| crowd.refuses(ms(timeout_ms), at)).count();
-        crowd.record_probe(PERIOD, ms(60));
+        crowd.record_probe(PERIOD, ms(105));
         assert_eq!(refused(1_000, now), 0, "one late probe");
-        crowd.record_probe(PERIOD, ms(60));
+        crowd.record_probe(PERIOD, ms(105));
         assert_eq!([500, 1_000, 2_000].map(|timeout_ms| refused(timeout_ms, now)), [64, 32, 0]);
         crowd.record_probe(PERIOD, ms(1));
         crowd.expect_probe(now);
-        assert_eq!([now, now + ms(200)].map(|at| refused(1_000, at)), [0, 64], "the probe is held up");
+        assert_eq!([now, now + ms(300)].map(|at| refused(1_000, at)), [0, 64], "the probe is held up");
     }
 
     #[test]
