@@ -9,6 +9,7 @@
 mod checkpoints;
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -130,11 +131,29 @@ impl PlatformAdmin {
             let params = serde_urlencoded::to_string(params).unwrap_or_default();
             let local = || self.search_group(group, &search, is_limited);
             let path = format!("/v1/audit?{params}");
-            let page = self.call_leader(local, "GET", &path, &call.credentials).await;
+            let page = self.unless_down(group, self.call_leader(local, "GET", &path, &call.credentials)).await;
             pages.push(page.map_err(|problem| name_unavailable(problem, group))?);
         }
         self.check_no_event_moved(&map)?;
         Ok(search.merge(pages))
+    }
+
+    /// Awaits a group's page, and gives up once the group is known to be down. Such a group is still asked briefly,
+    /// because it may have recovered since the last poll.
+    async fn unless_down(
+        &self,
+        group: GroupId,
+        page: impl Future<Output = Result<Page, Problem>>,
+    ) -> Result<Page, Problem> {
+        let mut page = pin!(page);
+        loop {
+            if let Ok(answer) = timeout(RETRY_PAUSE, page.as_mut()).await {
+                return answer;
+            }
+            if self.node.parts.cluster.is_down(group) {
+                return Err(Missing { groups: [group].into(), ..Missing::default() }.to_problem());
+            }
+        }
     }
 
     async fn search_group(&self, group: GroupId, search: &Search, is_limited: bool) -> Answer<Page> {
