@@ -200,8 +200,12 @@ impl EventAdmin {
         Ok(view.await?)
     }
 
-    async fn get_earnings(&self, _: &Call, GetEarnings { event_id }: GetEarnings) -> Answer<responses::Earnings> {
-        let handle = self.node.leading_replica(event_id)?;
+    async fn get_earnings(&self, call: &Call, GetEarnings { event_id }: GetEarnings) -> Answer<responses::Earnings> {
+        let handle = if self.node.may_be_stale(&call.caller, Some(event_id)) {
+            self.node.replica(event_id)?
+        } else {
+            self.node.leading_replica(event_id)?
+        };
         let lists = self.node.read(&handle, |sale, _| {
             let latest = sale.price_list().map_or(0, |(version, _)| version);
             Vec::from_iter((1..=latest).map(|version| sale.price_list_of(version)))

@@ -1,5 +1,5 @@
 //! Builds the accounting report from the events' daily summaries. Its totals are never partial, so it fails if an event
-//! cannot be read.
+//! cannot be read. While a group is down, the JSON form reads a surviving replica and is marked as stale.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -42,6 +42,8 @@ struct ListRevenue {
     period: LocalPeriod,
     /// Only the times at which an event was this organiser's.
     organiser: Option<String>,
+    /// Whether a replica may answer if its leader does not.
+    may_lag: bool,
 }
 
 impl Query for ListRevenue {
@@ -51,7 +53,7 @@ impl Query for ListRevenue {
 
     fn freshness(&self) -> Freshness {
         // A replica that is cut off may lack payments, and the totals would not show it.
-        Freshness::Latest
+        if self.may_lag { Freshness::PreferLatest } else { Freshness::Latest }
     }
 }
 
@@ -63,11 +65,13 @@ impl MoneyAdmin {
     ) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
         let (mut report, events, period) = self.begin_accounting(&call.caller, &query).await?;
+        // The same condition marks the response as stale. A file would not keep that mark.
+        let may_lag = query.format.is_none() && self.node.may_be_stale(&call.caller, None);
         let organiser = call.caller.organiser.as_deref().map(str::to_owned).or(query.organiser);
         let events = BTreeMap::from_iter(events.into_iter().map(|event| (event.event_id, event)));
         let ids = Vec::from_iter(events.keys().copied());
         for chunk in ids.chunks(EVENTS_AT_ONCE) {
-            let revenue = ListRevenue { period: period.clone(), organiser: organiser.clone() };
+            let revenue = ListRevenue { period: period.clone(), organiser: organiser.clone(), may_lag };
             let parts = self.node.queries().ask_whole(revenue, chunk.to_vec()).await?;
             for (event_id, revenue) in parts.into_iter().flatten() {
                 if let Some(event) = events.get(&SaleId(event_id)) {

@@ -357,6 +357,7 @@ impl HttpCall {
             Ok(Ok(Ok(value))) => Ok(Handled::Local(value)),
             Ok(Ok(Err(Refusal::Problem(problem)))) => Err(self.with_key(problem)),
             Ok(Ok(Err(Refusal::Elsewhere { node, address }))) => {
+                let (node, address) = self.survivor_instead_of(node).unwrap_or((node, address));
                 let response = self.forward(node, address).await;
                 Ok(Handled::Remote(response.map_err(|it| self.with_key(it))?))
             }
@@ -386,6 +387,22 @@ impl HttpCall {
 
     fn unknown_outcome(&self) -> Problem {
         Problem::unknown_outcome().with("idempotency_key", id_text(self.key.0))
+    }
+
+    /// Returns another replica's node and address, if this reads an event whose group is down and `target` is silent.
+    fn survivor_instead_of(&self, target: u64) -> Option<(u64, String)> {
+        let local = &self.app.admin.node;
+        let cluster = &local.parts.cluster;
+        let event_id: SaleId = self.param("event_id").parse().ok()?;
+        let caller = self.caller().ok()?;
+        if self.is_write() || !cluster.is_silent(target) || !local.may_be_stale(&caller, Some(event_id)) {
+            return None;
+        }
+        let map = cluster.map();
+        let group = map.sales.get(&event_id.0)?.group;
+        let mut replicas = map.groups.get(&group)?.replicas.iter().copied();
+        let survivor = replicas.find(|node| *node != cluster.node_id() && !cluster.is_silent(*node))?;
+        Some((survivor, map.nodes.get(&survivor)?.http_address.clone()))
     }
 
     /// Forwards the request to the node that can handle it. A request is forwarded at most once.
