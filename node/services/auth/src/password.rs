@@ -146,10 +146,12 @@ mod tests {
             refused += usize::from(task.await.unwrap() == Err(Throttled::Busy));
         }
         assert_eq!(refused, 1000 - WAITING_MAX);
-        let mut attempts = 0;
+        let (mut attempts, began) = (0, std::time::Instant::now());
         while passwords.verify("anna", "guess".into(), None).await == Ok(false) {
             attempts += 1;
         }
-        assert_eq!(attempts, ATTEMPTS_PER_MINUTE);
+        // On a busy machine, the allowance refills meanwhile.
+        let refilled = (began.elapsed() * ATTEMPTS_PER_MINUTE).as_secs() as u32 / 60;
+        assert!((ATTEMPTS_PER_MINUTE..=ATTEMPTS_PER_MINUTE + refilled).contains(&attempts), "{attempts}");
     }
 }
