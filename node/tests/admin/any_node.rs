@@ -15,7 +15,7 @@ use onsale_api::responses::{GroupList, GroupView};
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
-use crate::admin::client::ApiCall;
+use crate::admin::client::{ApiCall, Reply};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id_text};
 use crate::support::program::{as_operator, output_of};
 
@@ -187,7 +187,11 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
             (answer.status != 503 || !answer.mentions("group_id")).then(|| "does not name the missing group".into())
         })
     }));
-    problems.extend(check_stopped_groups(node, &running, groups, victims, events.len() - healthy.len()));
+    let has_stopped =
+        |it: &&GroupView| it.replicas.iter().filter(|id| victims.contains(id)).count() * 2 > it.replicas.len();
+    let stopped = Vec::from_iter(groups.iter().filter(has_stopped).map(|it| it.group_id));
+    problems.extend(check_partial_audit(node, &running, healthy[0], &stopped));
+    problems.extend(check_stopped_groups(node, &running, &stopped, victims, events.len() - healthy.len()));
 
     for index in killed {
         node.local.restart(index).unwrap();
@@ -198,21 +202,33 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
     Vec::from_iter(problems.iter().map(|problem| format!("without nodes {victims:?}, {problem}")))
 }
 
+fn get_from(node: &TestNode, index: usize, path: &str) -> Reply {
+    ApiCall::new(&node.local, "GET", path).send_to(&node.local.nodes()[index].http_address)
+}
+
+/// Checks that an audit search that may be partial has a healthy event's postings, and lists the stopped groups.
+fn check_partial_audit(node: &TestNode, running: &[usize], healthy: &Event, stopped: &[u32]) -> Vec<String> {
+    let path = format!("{AUDIT}?allow_partial=true&kind=money");
+    retry_each(running, |&index| {
+        let page = get_from(node, index, &path).json();
+        let has_healthy = page["records"].as_array().into_iter().flatten().any(|it| it["event_id"] == healthy.id);
+        let is_right = has_healthy && page["missing_groups"] == json!(stopped);
+        Vec::from_iter((!is_right).then(|| format!("GET {path} is not the log without groups {stopped:?}: {page}")))
+    })
+}
+
 /// Checks that every running node names the groups and events that have stopped, and no dead leader.
 fn check_stopped_groups(
     node: &TestNode,
     running: &[usize],
-    groups: &[GroupView],
+    stopped: &[u32],
     victims: &[u64],
     stopped_events: usize,
 ) -> Vec<String> {
-    let has_stopped =
-        |it: &&GroupView| it.replicas.iter().filter(|id| victims.contains(id)).count() * 2 > it.replicas.len();
-    let stopped = Vec::from_iter(groups.iter().filter(has_stopped).map(|it| it.group_id.to_string()));
+    let stopped = Vec::from_iter(stopped.iter().map(u32::to_string));
     let warning = format!("have lost their majority and have stopped: {}.", stopped.join(", "));
     retry_each(running, |&index| {
-        let get =
-            |path: &str| ApiCall::new(&node.local, "GET", path).send_to(&node.local.nodes()[index].http_address).json();
+        let get = |path: &str| get_from(node, index, path).json();
         let any = |list: &Value, check: &dyn Fn(&Value) -> bool| list.as_array().is_some_and(|it| it.iter().any(check));
         let (groups, home) = (get("/v1/groups"), get("/v1/attention"));
         let nodes = output_of(&mut as_operator(&node.local, index, "ctl nodes list")).unwrap_or_else(|error| error);

@@ -4,7 +4,8 @@
 //! head of each event's log in the cluster's log, and then signs the head of that.
 //!
 //! Each group's leader answers for the logs in its group, and the node that was called merges the answers. If one group
-//! cannot answer, the whole request fails, because a later page would pass over its records.
+//! cannot answer, the whole request fails, because a later page would pass over its records. Only a search with
+//! `allow_partial` returns the rest.
 
 mod checkpoints;
 
@@ -74,10 +75,7 @@ fn name_frozen(refusal: Refusal, event_id: SaleId) -> Refusal {
     }
 }
 
-fn name_unavailable(problem: Problem, group: GroupId) -> Problem {
-    if !problem.is(Reason::NoLeader) && !problem.is(Reason::NodeUnreachable) {
-        return problem;
-    }
+fn unavailable(group: GroupId) -> Problem {
     Missing { groups: [group].into(), ..Missing::default() }.to_problem()
 }
 
@@ -125,17 +123,24 @@ impl PlatformAdmin {
         } else {
             set_of(map.groups.keys().copied())
         };
-        let mut pages = Vec::new();
+        let (mut pages, mut missing_groups) = (Vec::new(), Vec::new());
         for group in [ROOT_GROUP].into_iter().chain(groups) {
-            let params = Query { group: Some(group), ..query.clone() };
+            // A leader that runs release 0.4 would refuse `allow_partial`.
+            let params = Query { group: Some(group), allow_partial: false, ..query.clone() };
             let params = serde_urlencoded::to_string(params).unwrap_or_default();
             let local = || self.search_group(group, &search, is_limited);
             let path = format!("/v1/audit?{params}");
-            let page = self.unless_down(group, self.call_leader(local, "GET", &path, &call.credentials)).await;
-            pages.push(page.map_err(|problem| name_unavailable(problem, group))?);
+            match self.unless_down(group, self.call_leader(local, "GET", &path, &call.credentials)).await {
+                Ok(page) => pages.push(page),
+                Err(problem) if !problem.is(Reason::NoLeader) && !problem.is(Reason::NodeUnreachable) => {
+                    return Err(problem.into());
+                }
+                Err(_) if query.allow_partial => missing_groups.push(group),
+                Err(_) => return Err(unavailable(group).into()),
+            }
         }
         self.check_no_event_moved(&map)?;
-        Ok(search.merge(pages))
+        Ok(Page { missing_groups, ..search.merge(pages) })
     }
 
     /// Awaits a group's page, and gives up once the group is known to be down. Such a group is still asked briefly,
@@ -151,7 +156,7 @@ impl PlatformAdmin {
                 return answer;
             }
             if self.node.parts.cluster.is_down(group) {
-                return Err(Missing { groups: [group].into(), ..Missing::default() }.to_problem());
+                return Err(unavailable(group));
             }
         }
     }

@@ -46,6 +46,11 @@ pub struct Query {
     /// although more follow.
     #[arg(skip)]
     pub max_scan: Option<usize>,
+    /// Leave out the groups that are unavailable and list them in `missing_groups`, instead of failing. Later pages do
+    /// not make up for their records, so do not use this to collect the log. It has no effect with `group`.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_partial: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
@@ -66,6 +71,9 @@ pub struct Page {
     /// The token for the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_page: Option<String>,
+    /// The groups whose records this page lacks. Absent if there are none, as it always is without `allow_partial`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_groups: Vec<u32>,
 }
 
 /// A signed checkpoint that covers all audit logs.

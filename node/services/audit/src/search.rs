@@ -191,7 +191,7 @@ impl Search {
         records.truncate(self.page_size);
         let last = records.last().filter(|_| has_more).map(line_key).or(stop);
         let next_page = last.map(|(at_ms, log, number)| format!("{at_ms}.{number}.{log}"));
-        Page { records, next_page }
+        Page { records, next_page, missing_groups: Vec::new() }
     }
 
     /// Returns the number of records in a log that sort before `self.end`.

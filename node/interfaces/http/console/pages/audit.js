@@ -4,7 +4,7 @@ import { addDays } from "../accounting/days.js";
 import { get, withQuery } from "../api.js";
 import { action, showMessage, submit } from "../ask.js";
 import { describe, toCsv } from "../audit/records.js";
-import { badge, empty, saveFile } from "../components.js";
+import { badge, callout, empty, saveFile } from "../components.js";
 import { bar, card, field, h, input, link, mutedText, select, values } from "../dom.js";
 import { table } from "../table.js";
 import { browserZone, nameWithDate, t, timeElement, toTimestamp } from "../text.js";
@@ -12,8 +12,9 @@ import { browserZone, nameWithDate, t, timeElement, toTimestamp } from "../text.
 const DAY = { type: "date", min: "1970-01-01", max: "9998-12-31" };
 /** A request examines this many records at most, however long the log is. */
 const SCAN_MAX = 50_000;
-const ONE_PAGE = { records: 50, requests: 5 };
-const ONE_EXPORT = { records: 50_000, requests: 500 };
+const ONE_PAGE = { records: 50, requests: 5, allowsPartial: true };
+/** A file could not show that records are missing. */
+const ONE_EXPORT = { records: 50_000, requests: 500, allowsPartial: false };
 
 /** @param {string} day Where the clocks skip midnight, it begins at one. */
 function startOf(day) {
@@ -39,17 +40,20 @@ async function search({ params, signal }, limit, next) {
     // The form's last day is inclusive, but the API's `until` is exclusive.
     until: params.until && startOf(addDays(params.until, 1)),
     max_scan: SCAN_MAX,
+    allow_partial: limit.allowsPartial ? "true" : "",
   };
   /** @type {Api["AuditRecord"][]} */
   const records = [];
+  let isPartial = false;
   for (let sent = 0; sent < limit.requests && records.length < limit.records; sent++) {
     const page_size = Math.min(1000, limit.records - records.length);
     const found = await get(withQuery("/v1/audit", { ...query, page: next, page_size }), signal);
     records.push(...found.records);
+    isPartial ||= Boolean(found.missing_groups?.length);
     next = found.next_page;
     if (!next) break;
   }
-  return { records, next };
+  return { records, next, isPartial };
 }
 
 /**
@@ -116,7 +120,7 @@ function withoutRepeats(records) {
 
 /** @param {Page} page */
 export async function open(page) {
-  const [{ events }, { records, next }] = await Promise.all([
+  const [{ events }, { records, next, isPartial }] = await Promise.all([
     get("/v1/events", page.signal),
     search(page, ONE_PAGE, page.params.page),
   ]);
@@ -134,6 +138,7 @@ export async function open(page) {
   const rows = withoutRepeats(records).map((record) => row(page, record, eventName(record.event_id)));
   return [
     filters(page, names),
+    isPartial && callout("warn", t("audit.partial")),
     rows.length
       ? card(null, table(t("page.audit"), headings, rows), older && bar(older))
       : empty("search", t("audit.empty"), t(next ? "audit.empty.more" : "audit.empty.hint"), older),

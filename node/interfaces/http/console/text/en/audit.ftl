@@ -191,6 +191,7 @@ console-audit-kind-destinations = Where money or email goes
 console-audit-kind-money = Ledger postings
 console-audit-note = Times are in { $zone }. Secrets are never recorded, and appear as ***.
 console-audit-older = Older records
+console-audit-partial = Some records may be missing, because part of the system is unavailable. When it is back, search again from the newest records. Until then, this search cannot be exported.
 console-audit-order = Order
 console-audit-outcome = Outcome
 console-audit-person = Person or key

@@ -191,6 +191,7 @@ console-audit-kind-destinations = 资金或邮件去向
 console-audit-kind-money = 账本分录
 console-audit-note = 时间按 { $zone } 显示。密码和密钥不会被记录，显示为 ***。
 console-audit-older = 更早的记录
+console-audit-partial = 系统的一部分暂时不可用，部分记录可能缺失。恢复后请从最新的记录开始重新搜索。在此之前，无法导出本次搜索的结果。
 console-audit-order = 订单
 console-audit-outcome = 结果
 console-audit-person = 用户或密钥
