@@ -15,7 +15,7 @@ use onsale_api::responses::{GroupList, GroupView};
 use serde_json::{Value, json};
 
 use crate::admin::HALL;
-use crate::admin::client::{ApiCall, Reply};
+use crate::admin::client::{ApiCall, Reply, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id_text};
 use crate::support::program::{as_operator, output_of};
 
@@ -35,6 +35,9 @@ const EXPORT: &str = "/v1/reports/orders?format=csv";
 /// The search of all audit logs, which needs the leader of every group.
 const AUDIT: &str = "/v1/audit";
 
+/// The revenue that Home shows.
+const REVENUE: &str = "/v1/reports/accounting";
+
 /// How long replicas may take to move, and followers and indexes to catch up.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -43,6 +46,13 @@ struct Event {
     id: u64,
     /// The ID of the order that [`SEARCH`] finds.
     order: String,
+}
+
+/// A list of amounts that an outage must not change.
+struct Figures {
+    path: String,
+    field: &'static str,
+    before: Vec<Value>,
 }
 
 #[test]
@@ -157,6 +167,14 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
     let has_survivor = victims.len() < hosts[0].len();
     let may_be_whole = |answer: &Answer| has_survivor && events.iter().all(|event| answer.mentions(&event.order));
 
+    let lost = events.iter().find(|event| healthy.iter().all(|it| it.id != event.id)).unwrap();
+    let figures = [(REVENUE.to_owned(), "rows"), (format!("/v1/events/{}/earnings", lost.id), "earned")];
+    let figures = figures.map(|(path, field)| {
+        let before = until("the figures are read", || get_from(node, 0, &path).json()[field].as_array().cloned());
+        assert!(!before.is_empty(), "{path}");
+        Figures { path, field, before }
+    });
+
     let killed = Vec::from_iter(victims.iter().map(|id| node.local.index_of(*id).unwrap()));
     killed.iter().for_each(|index| node.local.kill(*index));
     let running = Vec::from_iter((0..node.local.nodes().len()).filter(|index| !killed.contains(index)));
@@ -190,6 +208,14 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
     let has_stopped =
         |it: &&GroupView| it.replicas.iter().filter(|id| victims.contains(id)).count() * 2 > it.replicas.len();
     let stopped = Vec::from_iter(groups.iter().filter(has_stopped).map(|it| it.group_id));
+    if has_survivor {
+        problems.extend(check_surviving_figures(node, &running, &figures));
+    }
+    // A file could not be marked as stale, and totals are never partial.
+    let refused = if has_survivor { format!("{REVENUE}?format=csv") } else { REVENUE.to_owned() };
+    problems.extend(retry_each(&[refused], |path| {
+        check_on(node, &running[..1], path, |answer| (answer.status != 503).then(|| "does not refuse".into()))
+    }));
     problems.extend(check_partial_audit(node, &running, healthy[0], &stopped));
     problems.extend(check_stopped_groups(node, &running, &stopped, victims, events.len() - healthy.len()));
 
@@ -204,6 +230,19 @@ fn check_outage(node: &mut TestNode, events: &[Event], groups: &[GroupView]) -> 
 
 fn get_from(node: &TestNode, index: usize, path: &str) -> Reply {
     ApiCall::new(&node.local, "GET", path).send_to(&node.local.nodes()[index].http_address)
+}
+
+/// Checks that every running node reads the figures from a surviving replica, and marks them as stale.
+fn check_surviving_figures(node: &TestNode, running: &[usize], figures: &[Figures]) -> Vec<String> {
+    retry_each(running, |&index| {
+        let check = |Figures { path, field, before }: &Figures| {
+            let reply = get_from(node, index, path);
+            let is_right =
+                reply.headers.contains_key("onsale-stale") && reply.json()[*field].as_array() == Some(before);
+            (!is_right).then(|| format!("GET {path} is not marked as stale, or lacks {before:?}: {}", reply.text()))
+        };
+        figures.iter().filter_map(check).collect()
+    })
 }
 
 /// Checks that an audit search that may be partial has a healthy event's postings, and lists the stopped groups.
