@@ -105,7 +105,7 @@ email-problem_node_down-cause = Requests from { $nodes } to { $subjects } are fa
 email-problem_node_down-remedy = Check that Onsale is running there with its own data directory, and that no firewall blocks its peer port. If the server is lost, replace the node.
 
 email-problem_sales_stopped-title = Sales have stopped
-email-problem_sales_stopped-cause = Too few nodes of these groups can be reached from { $nodes }: { $subjects }. Their events cannot be sold. Events in other groups are not affected.
+email-problem_sales_stopped-cause = These groups have stopped: { $subjects }. Too few of their nodes can be reached from { $nodes }. Their events cannot be sold. Events in other groups are not affected.
 email-problem_sales_stopped-remedy = Bring the unreachable nodes back, and sales resume by themselves. The console's Home page lists the stopped events.
 email-problem_clock_provisional-title = The time needs to be confirmed
 email-problem_clock_provisional-cause = The clock on { $nodes } has jumped by { $subjects }, or the server was off for that long. What is over by the new time is not sold, but on-sale times and prices still follow the old time.
