@@ -67,11 +67,16 @@ fn list_shows_the_rest_while_a_group_is_down_and_erasure_refuses() {
     until("nothing was erased", || list(&node, true).ok().filter(|it| it.0 == [near]));
 
     // Once the node knows of the outage, it tells callers not to wait for this event.
+    let names_stopped_group = |result: Result<(), Status>| {
+        let details = result.err()?.get_details_error_info()?;
+        (details.reason == "NO_LEADER" && details.metadata.contains_key("stopped_group")).then_some(())
+    };
     until("the refusal names the stopped group", || {
         let request = pb::GetOrderDetailsRequest { event_id: far, order_id: id(), with_actions: false };
-        let details = node.shop_send("get_order_details", request).err()?.get_details_error_info()?;
-        (details.reason == "NO_LEADER" && details.metadata.contains_key("stopped_group")).then_some(())
+        names_stopped_group(node.shop_send("get_order_details", request))
     });
+    let find = pb::FindOrdersRequest { reference: "ORD-1".into(), ..Default::default() };
+    until("a search names the stopped group", || names_stopped_group(node.shop_send("find_orders", find.clone())));
 }
 
 #[test]

@@ -93,6 +93,9 @@ pub async fn run(port: &Port, request: &Request<FindOrdersRequest>) -> Result<Fi
         return pages.map(merge).map_err(|_| no_leader());
     }
     loop {
+        if let Some(group) = search.stopped_group() {
+            return Err(status::group_stopped(group));
+        }
         match reads::await_peer(deadline, search.everywhere()).await {
             Err(error) if error.code() == Code::Unavailable && Instant::now() + RETRY_DELAY < deadline => {
                 sleep(RETRY_DELAY).await
@@ -103,6 +106,14 @@ pub async fn run(port: &Port, request: &Request<FindOrdersRequest>) -> Result<Fi
 }
 
 impl Search<'_> {
+    /// Returns a group that the search needs and that no node can read. A surviving replica could lack an order.
+    fn stopped_group(&self) -> Option<GroupId> {
+        self.cluster.down_groups().into_iter().find(|&group| {
+            let is_needed = |event: &SaleEntry| event.group == group && self.reader.bound.can_access(&event.organiser);
+            self.cluster.is_down_everywhere(group) && !self.events(&self.cluster.map(), is_needed).is_empty()
+        })
+    }
+
     async fn everywhere(&self) -> Result<FindOrdersResponse, Status> {
         let map = self.cluster.map();
         if self.cluster.leader(ROOT_GROUP) != Some(self.cluster.node_id()) {
