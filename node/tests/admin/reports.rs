@@ -4,7 +4,7 @@ use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, until};
-use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold, id_text};
+use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold, id, id_text};
 
 const PRICES: &str = r#"currency = "EUR"
 type = [{ id = "adult" }, { id = "child" }]
@@ -169,6 +169,53 @@ fn search_skips_no_match_among_many_later_orders() {
         assert_eq!(sale.search(&[("q", order.as_str())]), "63");
         assert_eq!(column(&sale.node.get("/v1/reports/orders?q=cash&page_size=200"), "number").len(), 62 + more);
     }
+}
+
+#[test]
+fn search_finds_an_order_whose_reference_a_repeated_exchange_has_replaced() {
+    let node = TestNode::start();
+    let [old_event, event_id] = [(); 2].map(|()| {
+        let event = node.add_event(OPERA);
+        let path = format!("/v1/events/{event}");
+        node.call_ok("PATCH", &path, r#"{"starts_at": "2099-01-01"}"#);
+        node.put_on_sale(event);
+        node.put(&format!("{path}/policy"), "returns = { refund_tiers = [], exchange = { before = '2 h' } }");
+        event
+    });
+    let front_hold = |event, quantity| {
+        let mut hold = best_hold(event, quantity);
+        let best = pb::BestAvailable { quantity, category: Some(0), ..Default::default() };
+        hold.lines[0].line = Some(pb::hold_line::Line::BestAvailable(best));
+        hold
+    };
+    let (old_order, hold_id, order_id) = (node.order(front_hold(old_event, 2)), id(), id());
+    let hold = || node.hold(pb::PlaceHoldRequest { hold_id: hold_id.clone(), ..front_hold(event_id, 1) });
+    let exchange = |place, reference: &str| {
+        let order = pb::StartPaymentRequest {
+            event_id,
+            hold_id: hold_id.clone(),
+            order_id: order_id.clone(),
+            reference: reference.into(),
+            ..Default::default()
+        };
+        let tickets = pb::OldTickets { event_id: old_event, order_id: old_order.clone(), places: vec![place] };
+        let request = pb::ExchangeDateRequest { order: Some(order), tickets: Some(tickets), ..Default::default() };
+        node.shop_send("exchange_date", request).unwrap();
+    };
+    let search = |text: &str| column(&node.get(&format!("/v1/reports/orders?q={text}")), "number");
+
+    hold();
+    exchange(1, "earlier");
+    // A repeat reaches the sale only if it gets a quote, which needs a hold with that ID and another old ticket.
+    hold();
+    // The first search reads the terms of this full block of 64 orders, and later ones do not.
+    for _ in 1..64 {
+        node.order(best_hold(event_id, 1));
+    }
+    assert_eq!(search("earlier"), ["1"]);
+    exchange(2, "replaced");
+    assert_eq!(search("replaced"), ["1"]);
+    assert!(search("earlier").is_empty());
 }
 
 #[test]
