@@ -69,6 +69,12 @@ impl Feed {
         split(*self.changes.get(at as usize)?)
     }
 
+    /// Returns whether all words from `first` on record check-ins, which change neither an order nor its money.
+    pub fn has_only_scans_from(&self, first: u32) -> bool {
+        let is_of_scan = |(tag, _)| matches!(tag, FeedTag::Scan | FeedTag::ScanUndone | FeedTag::Argument);
+        (first..self.changes.len() as u32).all(|at| self.word(at).is_some_and(is_of_scan))
+    }
+
     pub fn state(&self) -> FeedState {
         FeedState { epoch: self.epoch, changes: self.changes.iter().copied().collect() }
     }

@@ -63,6 +63,11 @@ impl Sale {
 
     /// Calls `add` with the lines of the postings and orders in `numbers`. Only totals over all numbers are meaningful.
     pub fn revenue_lines(&self, numbers: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
+        self.revenue_lines_of(numbers.clone(), numbers, add);
+    }
+
+    /// Works like `revenue_lines`, with separate numbers for the orders and the postings.
+    pub fn revenue_lines_of(&self, orders: Range<u32>, postings: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
             let has_currency = currency != [0; 3];
             if amount != 0 && has_currency {
@@ -70,24 +75,22 @@ impl Sale {
             }
         };
         let currency = self.pricing().currency();
-        for number in numbers {
-            if let Some(posting) = self.ledger().posting(number) {
-                // A provider's fee stays in the report when it passes to the account's holder.
-                let is_passed_on = self.ledger().moves_own_funds(posting);
-                read_posting(posting, |currency, item, amount| {
-                    if !is_passed_on || item != RevenueItem::ProviderFees {
-                        add(posting.at_ms, currency, item, amount);
-                    }
-                });
-            }
-            if let Some(order) = self.nth_order(number) {
-                self.order_book().read_tickets(order, |at_ms, item, amount| add(at_ms, currency, item, amount));
-                self.order_book().read_collected(order, |at_ms, item, amount| {
-                    add(at_ms, currency, item, amount);
-                    // `read_posting` counts the partner's net balance as commission, so add the collected money back.
-                    add(at_ms, currency, RevenueItem::Commission, amount);
-                });
-            }
+        for posting in postings.filter_map(|number| self.ledger().posting(number)) {
+            // A provider's fee stays in the report when it passes to the account's holder.
+            let is_passed_on = self.ledger().moves_own_funds(posting);
+            read_posting(posting, |currency, item, amount| {
+                if !is_passed_on || item != RevenueItem::ProviderFees {
+                    add(posting.at_ms, currency, item, amount);
+                }
+            });
+        }
+        for order in orders.filter_map(|number| self.nth_order(number)) {
+            self.order_book().read_tickets(order, |at_ms, item, amount| add(at_ms, currency, item, amount));
+            self.order_book().read_collected(order, |at_ms, item, amount| {
+                add(at_ms, currency, item, amount);
+                // `read_posting` counts the partner's net balance as commission, so add the collected money back.
+                add(at_ms, currency, RevenueItem::Commission, amount);
+            });
         }
     }
 }

@@ -42,6 +42,11 @@ impl Sale {
         self.orders.feed_end()
     }
 
+    /// Returns whether the feed has no change after a cursor, other than new orders and check-ins.
+    pub fn has_only_scans_after(&self, cursor: OrderCursor) -> bool {
+        self.orders.feed().has_only_scans_from(cursor.changed)
+    }
+
     /// Takes one step towards `end`, through new orders first. Returns the next cursor, and the update if it concerns
     /// the partner. Returns `None` at the end.
     pub fn step_feed(

@@ -86,8 +86,9 @@ impl Position {
         }
     }
 
-    /// Returns whether the sale has only gained orders and postings since, and left the earlier orders as they were.
-    /// Any sign of another change counts, because a refund or an exchange also changes orders that it does not name.
+    /// Returns whether the sale has only gained orders, postings and check-ins since, and left the earlier orders as
+    /// they were. Any sign of another change counts, because a refund or an exchange also changes orders that it does
+    /// not name.
     pub fn is_only_extended_in(&self, sale: &Sale) -> bool {
         let now = Position::of(sale);
         let leaves_earlier_orders = |posting: &Posting| match posting.cause {
@@ -97,7 +98,9 @@ impl Position {
             _ => false,
         };
         let mut new_postings = (self.postings..now.postings).filter_map(|number| sale.ledger().posting(number));
-        (now.orders.epoch, now.orders.changed) == (self.orders.epoch, self.orders.changed)
+        now.orders.epoch == self.orders.epoch
+            && now.orders.changed >= self.orders.changed
+            && sale.has_only_scans_after(self.orders)
             && now.orders.placed >= self.orders.placed
             && now.postings >= self.postings
             && now.cancelled == self.cancelled
