@@ -181,10 +181,12 @@ class Platform:
         """Waits until the past events are archived, and background work has caught up."""
 
         def is_quiet() -> bool:
-            before = self.node.usage().cpu_s
+            emails, before = self.emails_sent(), self.node.usage().cpu_s
             time.sleep(2)
             return (
                 self.node.usage().cpu_s - before < 0.3
+                # On a busy machine, a backlog of emails can stay below that limit, and would count as part of a read.
+                and self.emails_sent() == emails
                 and metric(self.node, "onsale_index_sales_missing") == 0
                 and metric(self.node, "onsale_sale_resting") >= self.data.archived_min()
             )
