@@ -3,7 +3,8 @@
 //! An event's tags are its own, so looking for an address costs a *probe* of each event. A group's leader therefore
 //! remembers short keyed digests of the addresses in its quiet events, and probes only the others. An event is
 //! remembered once its probes have cost about as much as decrypting it, and forgotten when it gets a log entry. Sales
-//! pay nothing for this, because no write updates it.
+//! pay nothing for this, because no write updates it. A small event is remembered in the background once it has been
+//! quiet for some seconds, so that no buyer waits for thousands of new ones.
 //!
 //! Archived events are found through their organiser's *mirror* of their contacts, which may lag. Each group reports
 //! the checksum of its quiet events. Unless the mirror has the same, the organiser's archived events are probed too.
@@ -13,6 +14,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use onsale_actors::SaleHandle;
 use onsale_actors::sale::ReadFailure;
 use onsale_api::call::Answer;
 use onsale_api::privacy::Field;
@@ -44,6 +46,12 @@ const DIGESTS_MAX: usize = 200_000;
 const MIRROR_TIMEOUT: Duration = Duration::from_millis(500);
 /// How often a node drops the digests that an erasure or an election has outdated.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(2);
+/// The sweeps without a change after which an event is read in the background. By then, its mirror is up to date.
+const QUIET_SWEEPS: u64 = 4;
+/// The most entries of an event that is decrypted in the background.
+const BACKGROUND_ENTRIES_MAX: u32 = 64;
+/// How long one sweep of a group may read events. The next sweep continues.
+const BACKGROUND_TIME_MAX: Duration = Duration::from_millis(100);
 
 type Digest = u32;
 
@@ -207,6 +215,9 @@ struct Known {
     remembered: BTreeMap<SaleId, BTreeSet<Digest>>,
     probed: BTreeMap<SaleId, Probed>,
     changes: u64,
+    sweeps: u64,
+    /// The probed events that no sweep has read since their last change, with the value of `sweeps` at that change.
+    unswept: BTreeMap<SaleId, u64>,
     /// The events that have contacts and are not probed.
     quiet: BTreeMap<SaleId, Quiet>,
     /// The sums of `quiet`, by organiser.
@@ -236,7 +247,7 @@ pub(super) fn register(router: &Arc<ClusterRouter>) {
 }
 
 impl Buyers {
-    /// Drops outdated digests. It also prepares each group that this node has begun to lead, so that no list has to.
+    /// Drops outdated digests, and prepares new groups and small events, so that no list has to.
     async fn run_sweeps(self: Arc<Self>) {
         loop {
             sleep(SWEEP_INTERVAL).await;
@@ -258,15 +269,29 @@ impl Buyers {
         let cluster = router.cluster().filter(|it| it.ready())?;
         let buyers = Arc::clone(lock(&self.groups).entry(group).or_default());
         let known = buyers.known.lock().await;
-        if known.log_index != 0 && known.digests.is_empty() {
+        let (seen_index, has_work) = (known.log_index, !known.digests.is_empty() || !known.unswept.is_empty());
+        drop(known);
+        if seen_index != 0 && !has_work && router.sales.changed_after(group, seen_index).await.ok()?.is_empty() {
             return Some(());
         }
-        drop(known);
-        let master = router.master_file().read().ok()?.id();
+        let master = router.master_file().read().ok()?;
         let replica = cluster.group(group)?;
         let log_index = timeout(SWEEP_INTERVAL, replica.read_barrier()).await.ok()?.ok()?;
         let mut known = buyers.known.lock().await;
-        known.catch_up(router, group, log_index, master).await.map(drop)
+        let map = known.catch_up(router, group, log_index, master.id()).await?;
+        let due = known.start_sweep();
+        drop(known);
+        let read_all = async {
+            for (id, probed) in due {
+                let event = router.sales.get(id).filter(|it| it.group() == group && !it.is_archived());
+                let is_wanted = buyers.known.lock().await.mark_swept(id, probed);
+                if is_wanted && let Some(event) = event {
+                    buyers.remember_if_small(&event, probed, &map, &master).await;
+                }
+            }
+        };
+        let _unfinished = timeout(BACKGROUND_TIME_MAX, read_all).await;
+        Some(())
     }
 
     async fn find(&self, query: &FindBuyer, share: &Share) -> Answer<Option<Found>> {
@@ -342,6 +367,22 @@ impl Buyers {
             }
         }
         Some(found)
+    }
+}
+
+impl GroupBuyers {
+    /// Leaves an event that is large or unreadable to the probes of the lists.
+    async fn remember_if_small(&self, event: &SaleHandle, probed: Probed, map: &Map, master: &MasterKeys) {
+        let id = event.id();
+        // Without a tag, only another master key gives `may_match`.
+        if let Ok(seen) = probe(event, master.id(), Arc::default(), BACKGROUND_ENTRIES_MAX).await
+            && !seen.may_match
+            && let Some(quiet) = seen.checksum.and_then(|it| Quiet::of(map, id, event.group(), it))
+            && let Some(envelopes) = seen.addressed
+            && let Some(digests) = digests_of(master, id, &envelopes).await
+        {
+            self.known.lock().await.remember(id, probed, digests, Some(quiet));
+        }
     }
 }
 
@@ -435,6 +476,7 @@ impl Known {
         }
         self.changes += 1;
         self.probed.insert(event, Probed { change: self.changes, count: 0 });
+        self.unswept.insert(event, self.sweeps);
     }
 
     /// Forgets the events that were deleted or have moved away, and probes those that a move has brought.
@@ -483,10 +525,24 @@ impl Known {
         probes
     }
 
+    /// Counts a sweep, and returns the events that have been quiet for long enough to be read by it.
+    fn start_sweep(&mut self) -> Vec<(SaleId, Probed)> {
+        self.sweeps += 1;
+        let due = self.unswept.iter().filter(|(_, changed_at)| self.sweeps - **changed_at > QUIET_SWEEPS);
+        due.filter_map(|(event, _)| Some((*event, *self.probed.get(event)?))).collect()
+    }
+
+    /// Gives an event its one turn in the background. Returns false if it has changed again, or there is no room.
+    fn mark_swept(&mut self, event: SaleId, probed: Probed) -> bool {
+        let is_unchanged = self.probed.get(&event).is_some_and(|it| it.change == probed.change);
+        is_unchanged && self.unswept.remove(&event).is_some() && self.digests.len() < DIGESTS_MAX
+    }
+
     /// Ends the probes of an event, unless it has changed since this one started.
     fn remember(&mut self, event: SaleId, probed: Probed, digests: BTreeSet<Digest>, quiet: Option<Quiet>) {
         if self.probed.get(&event).is_some_and(|it| it.change == probed.change) {
             self.probed.remove(&event);
+            self.unswept.remove(&event);
             if let Some(quiet) = quiet.filter(|it| it.checksum != 0) {
                 let mirror = self.mirrors.entry(quiet.organiser.clone()).or_default();
                 mirror.checksum ^= quiet.checksum;
@@ -562,6 +618,29 @@ mod tests {
         map.version += 1;
         known.follow_map(&map, 1);
         assert!(known.quiet.is_empty() && known.mirrors.is_empty());
+    }
+
+    #[test]
+    fn sweeps_read_an_event_once_after_it_has_become_quiet() {
+        let (mut known, quiet, selling) = (Known::default(), SaleId(1), SaleId(2));
+        known.mark_changed(quiet);
+        for _ in 0..QUIET_SWEEPS {
+            known.mark_changed(selling);
+            assert!(known.start_sweep().is_empty());
+        }
+        let due = known.start_sweep();
+        assert_eq!(Vec::from_iter(due.iter().map(|it| it.0)), [quiet]);
+        assert_eq!(known.start_sweep().len(), 1, "an event that had no turn stays due");
+        assert!(known.mark_swept(quiet, due[0].1));
+        assert!(known.start_sweep().is_empty());
+        assert_eq!(probed_events(&mut known), [1, 2], "lists probe an event that was too large to remember");
+
+        known.mark_changed(quiet);
+        assert!(!known.mark_swept(quiet, due[0].1));
+        for (event, probed) in known.start_probes() {
+            known.remember(event, probed, BTreeSet::new(), None);
+        }
+        assert!(known.unswept.is_empty());
     }
 
     #[test]
