@@ -278,7 +278,10 @@ impl Buyers {
         let replica = cluster.group(group)?;
         let log_index = timeout(SWEEP_INTERVAL, replica.read_barrier()).await.ok()?.ok()?;
         let mut known = buyers.known.lock().await;
-        let map = known.catch_up(router, group, log_index, master.id()).await?;
+        let map = known.catch_up(router, group, log_index).await?;
+        // An event that has had its turn is left alone, so a sweep's cost does not grow with the idle ones.
+        let unswept = Vec::from_iter(known.unswept.keys().copied());
+        known.end_archived_probes(router, &map, group, master.id(), unswept);
         let due = known.start_sweep();
         drop(known);
         let read_all = async {
@@ -307,7 +310,9 @@ impl Buyers {
         let buyers = Arc::clone(lock(&self.groups).entry(group).or_default());
 
         let mut known = buyers.known.lock().await;
-        let map = known.catch_up(router, group, log_index, query.master).await?;
+        let map = known.catch_up(router, group, log_index).await?;
+        let probed = Vec::from_iter(known.probed.keys().copied());
+        known.end_archived_probes(router, &map, group, query.master, probed);
         let probes = known.start_probes();
         let mut found = Found {
             group,
@@ -424,14 +429,8 @@ impl Quiet {
 }
 
 impl Known {
-    /// Forgets the events that have changed up to a read barrier's index, and ends the probes of archived ones.
-    async fn catch_up(
-        &mut self,
-        router: &ClusterRouter,
-        group: GroupId,
-        log_index: u64,
-        master: u64,
-    ) -> Option<Arc<Map>> {
+    /// Forgets the events that have changed up to a read barrier's index.
+    async fn catch_up(&mut self, router: &ClusterRouter, group: GroupId, log_index: u64) -> Option<Arc<Map>> {
         let cluster = router.cluster()?;
         let history = crate::account::history(cluster)?;
         if self.history != history {
@@ -449,15 +448,27 @@ impl Known {
         }
         self.log_index = self.log_index.max(log_index);
         self.follow_map(&map, group);
-        for (id, probed) in self.probed.clone() {
+        Some(map)
+    }
+
+    /// Ends the probes of those `events` that are archived, without loading them.
+    fn end_archived_probes(
+        &mut self,
+        router: &ClusterRouter,
+        map: &Map,
+        group: GroupId,
+        master: u64,
+        events: Vec<SaleId>,
+    ) {
+        for id in events {
+            let Some(&probed) = self.probed.get(&id) else { continue };
             let event = router.sales.get(id).filter(|it| it.group() == group);
             let read = |summary: &ArchiveSummary| archived_checksum(summary, master);
             let checksum = event.and_then(|it| it.archived_summary(read)).flatten();
-            if let Some(quiet) = checksum.and_then(|it| Quiet::of(&map, id, group, it)) {
+            if let Some(quiet) = checksum.and_then(|it| Quiet::of(map, id, group, it)) {
                 self.remember_archived(id, probed, quiet);
             }
         }
-        Some(map)
     }
 
     /// Forgets an event's addresses, so that it is probed.
