@@ -1,10 +1,12 @@
-//! The messages and services of Onsale's partner API: generated code only.
+//! The messages and services of Onsale's partner API: almost only generated code.
 //!
-//! One message is written by hand: [`seat_map`] keeps its largest field as bytes. `codec` sizes the services' buffers.
+//! One message is written by hand: [`seat_map`] keeps its largest field as bytes. `codec` sizes the services' buffers,
+//! and `names` joins the names of a trip's legs.
 
 mod codec;
 #[doc(hidden)]
 pub mod multiplex;
+mod names;
 pub mod seat_map;
 
 /// The partner API.

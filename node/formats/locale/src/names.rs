@@ -14,31 +14,20 @@ pub fn in_language<'a>(texts: impl IntoIterator<Item = (&'a str, &'a str)>, tag:
         .map(|(_, text)| text)
 }
 
-/// Translates a section's name as a whole, or else the parts of `Coach 1 (Ulm – Paris)` and `Entry 2083-03-02 10:00`.
-pub fn section(name: &str, translate: &dyn Fn(&str) -> String) -> String {
-    let whole = translate(name);
-    let leg = || {
-        let (coach, stops) = name.strip_suffix(')')?.split_once(" (")?;
-        let (from, to) = stops.split_once(" – ")?;
-        let [coach, from, to] = [coach, from, to].map(translate);
-        Some(format!("{coach} ({from} – {to})"))
-    };
-    let slot = || {
-        let mut slot = onsale_units::slot::SlotStart::from_name(name)?;
-        slot.product = translate(&slot.product);
-        Some(slot.name())
-    };
-    let by_parts = leg().or_else(slot).filter(|_| whole == name);
-    by_parts.unwrap_or(whole)
-}
-
-/// Returns one name for the sections of a trip's first and last leg.
-pub fn trip_section(first: &str, last: &str) -> String {
-    const DASH: &str = " – ";
-    match first.rsplit_once(DASH).zip(last.rsplit_once(DASH)) {
-        Some(((from, _), (_, to))) => format!("{from}{DASH}{to}"),
-        None => format!("{first} … {last}"),
-    }
+/// What the name of a section is made of.
+#[derive(Clone, Copy, Debug)]
+pub enum SectionParts<'a> {
+    Plain,
+    /// `local_start_ms` is the time on the venue's clocks.
+    Slot {
+        product: &'a str,
+        local_start_ms: i64,
+    },
+    Leg {
+        vehicle: &'a str,
+        from: &'a str,
+        to: &'a str,
+    },
 }
 
 /// Turns an ID such as `early-bird` into "Early bird".
@@ -57,10 +46,23 @@ pub fn has_word(label: &str) -> bool {
 }
 
 impl Language {
-    /// Writes the date in a time slot's name, such as `Entry 2083-03-02 10:00`, in this language. Other names stay.
-    pub fn dated_section(&self, name: &str) -> String {
-        let Some(slot) = onsale_units::slot::SlotStart::from_name(name) else { return name.to_owned() };
-        self.list(&[slot.product, self.date(DateStyle::Short, slot.start)])
+    /// Translates a section's name as a whole, or else part by part. A time slot's start is written in this language.
+    pub fn section(&self, name: &str, parts: SectionParts<'_>, translate: &dyn Fn(&str) -> String) -> String {
+        let whole = translate(name);
+        if whole != name {
+            return whole;
+        }
+        match parts {
+            SectionParts::Plain => whole,
+            SectionParts::Slot { product, local_start_ms } => {
+                let start = onsale_units::slot::from_local_ms(local_start_ms);
+                self.list(&[translate(product), self.date(DateStyle::Short, start)])
+            }
+            SectionParts::Leg { vehicle, from, to } => {
+                let [vehicle, from, to] = [vehicle, from, to].map(translate);
+                format!("{vehicle} ({from} – {to})")
+            }
+        }
     }
 
     /// Names a seat or adjacent seats, such as `Stalls, Row 6, Seats 4–5`. Empty parts are left out.
@@ -125,8 +127,10 @@ mod tests {
 
     #[test]
     fn slot_has_a_local_date() {
-        let names = ["Entry 2031-03-01 19:30", "Stalls"];
-        assert_eq!(names.map(|it| Language::default().dated_section(it)), ["Entry, 1 Mar 2031, 19:30", "Stalls"]);
+        let local_start_ms = onsale_units::slot::to_local_ms("2031-03-01T19:30".parse().unwrap());
+        let name = |parts| Language::default().section("Entry 2031-03-01 19:30", parts, &|it| it.to_owned());
+        assert_eq!(name(SectionParts::Slot { product: "Entry", local_start_ms }), "Entry, 1 Mar 2031, 19:30");
+        assert_eq!(name(SectionParts::Plain), "Entry 2031-03-01 19:30");
     }
 
     #[test]

@@ -55,7 +55,7 @@ pub(super) fn convert(plan: &Plan, mut warnings: Warnings, options: &Options) ->
     report.warnings = warnings.messages();
     report.warnings_left_out = warnings.left_out;
     let (mut sections, plans): (Vec<_>, _) = built.into_iter().unzip();
-    crate::slots::convert_names(&mut sections);
+    crate::products::read_names(&mut sections);
     let size = Point::new(plan.size.width, plan.size.height).rounded();
     Ok(Imported {
         venue: Venue { sections: plans },

@@ -3,7 +3,7 @@
 use std::io::Read as _;
 
 use bytes::Bytes;
-use onsale_proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::{Leg, SeatMap, Section, TimeSlot};
 use prost::Message as _;
 
 /// The size limit of a decompressed layout. 200,000 seats need a tenth of it.
@@ -42,11 +42,43 @@ pub fn unpack(packed: &[u8]) -> Result<Bytes, LayoutError> {
     Ok(plain.into())
 }
 
+/// A seat map without its seats and shapes, which are most of its bytes.
+#[derive(Clone, PartialEq, prost::Message)]
+struct Outline {
+    #[prost(message, repeated, tag = "3")]
+    sections: Vec<SectionOutline>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct SectionOutline {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(message, optional, tag = "110")]
+    slot: Option<TimeSlot>,
+    #[prost(message, optional, tag = "120")]
+    leg: Option<Leg>,
+}
+
+/// Like `unpack`, but adds the slots, legs and product IDs that a layout of an earlier release lacks.
+pub fn unpack_with_products(packed: &[u8]) -> Result<Bytes, LayoutError> {
+    let plain = unpack(packed)?;
+    let Ok(outline) = Outline::decode(&plain[..]) else { return Ok(plain) };
+    let section = |SectionOutline { name, slot, leg }| Section { name, slot, leg, ..Section::default() };
+    let stored = Vec::from_iter(outline.sections.into_iter().map(section));
+    let mut completed = stored.clone();
+    crate::products::read_names(&mut completed);
+    if completed == stored {
+        return Ok(plain);
+    }
+    let (_, seat_map) = layout_from_bytes(packed)?;
+    Ok(seat_map.encode_to_vec().into())
+}
+
 /// Decodes a compressed layout, and returns its ETag and seat map.
 pub fn layout_from_bytes(packed: &[u8]) -> Result<(String, SeatMap), LayoutError> {
     let plain = unpack(packed)?;
     let mut seat_map = SeatMap::decode(&plain[..]).map_err(LayoutError::Decode)?;
-    crate::slots::convert_names(&mut seat_map.sections);
+    crate::products::read_names(&mut seat_map.sections);
     Ok((etag(&plain), seat_map))
 }
 

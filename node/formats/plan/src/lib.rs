@@ -38,6 +38,7 @@ mod model;
 pub mod names;
 mod normalise;
 mod parse;
+pub mod products;
 mod report;
 pub mod revision;
 pub mod seat_list;
@@ -51,7 +52,7 @@ use std::collections::BTreeMap;
 
 pub use bowl::{BOWL_SEATS_MAX, bowl};
 pub use error::{PlanError, toml_error};
-pub use layout::{LayoutError, layout_bytes, layout_from_bytes, pack, unpack};
+pub use layout::{LayoutError, layout_bytes, layout_from_bytes, pack, unpack, unpack_with_products};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use normalise::{Normalised, normalise};
 use onsale_core::ids::SeatRef;

@@ -74,6 +74,7 @@ pub fn merge(current: &SeatMap, venue: &Venue, wanted: Wanted, hints: &Hints) ->
         return Err(invalid("plan", reason));
     }
     map.sections.iter_mut().for_each(detach_retired);
+    crate::products::assign_ids(&mut map.sections, &current.sections);
     let counts = Vec::from_iter(current.sections.iter().map(|section| seats(section).count()));
     make_ids_unique(&mut map, current, &counts);
     map.version = current.version;

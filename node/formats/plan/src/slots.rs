@@ -10,6 +10,8 @@ const RECENT_SLOTS: usize = 500;
 /// What the slots of one product have in common.
 #[derive(Clone, Debug)]
 pub struct TimedProduct {
+    /// It outlasts a new name and the retirement of slots.
+    pub id: u16,
     pub name: String,
     /// Its first section that is not retired.
     pub first: u16,
@@ -29,6 +31,7 @@ pub fn products(map: &SeatMap) -> Vec<TimedProduct> {
         }
     }
     let products = by_name.into_iter().map(|(name, sections)| TimedProduct {
+        id: crate::products::stored_id(sections[0].1).unwrap_or(sections[0].0),
         name: name.to_owned(),
         first: sections[0].0,
         slots: sections.len() as u32,
@@ -52,7 +55,8 @@ pub fn most_frequent<T: Ord>(values: impl Iterator<Item = T>) -> Option<T> {
 pub fn assign(section: &mut Section, product: &str, local_start_ms: i64) {
     let slot = SlotStart { product: product.to_owned(), start: from_local_ms(local_start_ms) };
     section.name = slot.name();
-    section.slot = Some(TimeSlot { product: slot.product, local_start_ms });
+    let product_id = section.slot.as_ref().and_then(|it| it.product_id);
+    section.slot = Some(TimeSlot { product: slot.product, local_start_ms, product_id });
 }
 
 /// Returns the product of a time slot, or else the section's name.
@@ -69,14 +73,6 @@ pub fn starts(map: &SeatMap) -> Vec<Option<SlotStart>> {
     map.sections.iter().map(start).collect()
 }
 
-/// Fills in the slots of a plan file or an old layout, which have them only in their names.
-pub(crate) fn convert_names(sections: &mut [Section]) {
-    for section in sections.iter_mut().filter(|section| section.slot.is_none()) {
-        section.slot = SlotStart::from_name(&section.name)
-            .map(|slot| TimeSlot { local_start_ms: to_local_ms(slot.start), product: slot.product });
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -87,7 +83,7 @@ mod tests {
             [[section]]\nname = 'Tour 2'\nplaces = 5\ndays = [1970-01-02]\ntimes = ['0:01']";
         let file = crate::to_plan_json(sketch.into()).unwrap();
         let map = crate::read(&file, &Default::default()).unwrap().seat_map;
-        let slot = TimeSlot { product: "Tour 2".into(), local_start_ms: 86_460_000 };
+        let slot = TimeSlot { product: "Tour 2".into(), local_start_ms: 86_460_000, product_id: Some(1) };
         assert_eq!((&map.sections[0].slot, &map.sections[1].slot), (&None, &Some(slot)));
         let mut old = map.clone();
         old.sections[1].slot = None;

@@ -51,9 +51,11 @@ pub(crate) async fn get(
         let unreadable = |_| status::internal("cannot read the event's seat map");
         let map = names.map(&layout).map_err(unreadable)?;
         for offer in response.sections.iter_mut().filter(|it| is_repeated(it)) {
-            let section = map.sections.get(offer.section as usize);
-            let name = section.map(|it| onsale_api::products::shared_name(it, &response.stops));
-            offer.product_name = name.unwrap_or_default().to_owned();
+            let Some(section) = map.sections.get(offer.section as usize) else { continue };
+            onsale_api::products::shared_name(section).clone_into(&mut offer.product_name);
+            if let Some(id) = onsale_plan::products::stored_id(section) {
+                offer.product_id = id.into();
+            }
         }
     }
     Ok(response)
@@ -153,7 +155,10 @@ fn describe_products(sale: &Sale, offers: &mut [pb::SectionOffer]) {
             ProductKind::Trip => SectionKind::Leg,
             _ => SectionKind::Single,
         });
-        if product.kind != ProductKind::Trip {
+        offer.product_id = offer.section;
+        if product.kind == ProductKind::Trip {
+            offer.product_id = product.related.first().map_or(offer.section, |first| u32::from(*first));
+        } else {
             offer.related = product.related.iter().copied().map(u32::from).collect();
         }
         if let Some(slot) = product.slot {

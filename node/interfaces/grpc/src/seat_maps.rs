@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 
 use bytes::Bytes;
-use onsale_plan::{LayoutError, unpack};
+use onsale_plan::{LayoutError, unpack_with_products};
 use onsale_units::lock;
 
 /// The largest uncompressed seat map. Plans of about ten million seats are refused when they are imported.
@@ -30,7 +30,7 @@ impl SeatMaps {
             return Ok(map);
         }
         // Decompressing outside the lock blocks nobody, at the cost that concurrent callers may repeat the work.
-        let map = unpack(packed)?;
+        let map = unpack_with_products(packed)?;
         self.insert(hash, map.clone());
         Ok(map)
     }

@@ -4,7 +4,7 @@ use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 use onsale_locale::DateStyle;
-use onsale_locale::names;
+use onsale_locale::names::{self, SectionParts};
 use onsale_proto::channel::v1 as api;
 
 use crate::context::Context;
@@ -123,15 +123,19 @@ impl Context {
         self.language().locale().ticket_type(&self.reader_tag(), id, &names, &translate)
     }
 
-    /// Like `name`, but also translates the parts of `Entry 2083-03-02 10:00` and `Coach 1 (Ulm – Paris)`.
-    pub fn section(&self, event: &api::Event, raw: &str) -> String {
-        let name = names::section(raw, &|part| self.name(event, part).to_owned());
-        self.language().locale().dated_section(&name)
+    /// Names the section of some seats. A time slot or a leg is translated part by part.
+    fn section(&self, event: &api::Event, seats: &api::NamedSeats) -> String {
+        let parts = match (&seats.slot, &seats.leg) {
+            (Some(slot), _) => SectionParts::Slot { product: &slot.product, local_start_ms: slot.local_start_ms },
+            (None, Some(leg)) => SectionParts::Leg { vehicle: &leg.vehicle, from: &leg.from_stop, to: &leg.to_stop },
+            (None, None) => SectionParts::Plain,
+        };
+        self.language().locale().section(&seats.section, parts, &|part| self.name(event, part).to_owned())
     }
 
     /// Names adjacent seats, such as `Stalls, Row C, Seats 4–5`.
     pub fn seats(&self, event: &api::Event, seats: &api::NamedSeats, is_table: bool) -> String {
-        let section = self.section(event, &seats.section);
+        let section = self.section(event, seats);
         // Standing places have no seat label.
         if seats.first.is_empty() && seats.count > 1 {
             return format!("{} × {section}", seats.count);

@@ -303,14 +303,9 @@ pub(crate) fn ticket_position(ticket: &api::Ticket) -> u32 {
 pub(crate) fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
     let mut seat = ticket.seat.clone().unwrap_or_default();
     if let Some(last) = ticket.also.last().filter(|_| ticket.trip.is_some()) {
-        seat.section = onsale_locale::names::trip_section(&seat.section, &last.section);
+        seat.extend_to(last);
     }
     cx.seats(event, &seat, ticket.is_at_table)
-}
-
-/// Returns the name of a coach's section without its leg.
-pub(crate) fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
-    section.split_once(&format!(" ({from_stop}")).map_or(section, |(coach, _)| coach)
 }
 
 /// Returns whether a transfer's seats were released before any statement showed its money.
@@ -325,12 +320,12 @@ pub(crate) fn seat_name(
     trip: Option<&(String, String)>,
     seat: api::SeatRef,
 ) -> String {
-    let name = plan.seat_name(cx, event, seat);
-    let leg = plan.map.sections.get(seat.section as usize);
-    let (Some((from, to)), Some(leg)) = (trip, leg) else {
-        return name;
-    };
+    let mut name = plan.seat_labels(seat);
     // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
-    let whole = format!("{} ({from} – {to})", coach(&leg.name, from));
-    name.replace(&cx.section(event, &leg.name), &cx.section(event, &whole))
+    if let Some(((from, to), leg)) = trip.zip(name.leg.as_mut()) {
+        leg.from_stop.clone_from(from);
+        leg.to_stop.clone_from(to);
+        name.section = leg.name();
+    }
+    cx.seats(event, &name, plan.is_table(seat))
 }

@@ -123,11 +123,17 @@ impl Plan {
 
     /// Returns "Stalls, Row N, Seat 31", or the section's name for a standing place.
     pub(crate) fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
-        let section = self.map.sections.get(seat.section as usize);
-        let section = cx.section(event, section.map_or("", |section| &section.name));
-        let labels = self.seat(seat).map(|(row, seat)| (row.label.as_str(), seat.number.as_str()));
-        let (row, number) = labels.unwrap_or_default();
-        let is_table = self.tables.contains(&seat.section);
-        cx.language().locale().seats(&section, row, [number; 2], is_table)
+        cx.seats(event, &self.seat_labels(seat), self.is_table(seat))
+    }
+
+    pub(crate) fn seat_labels(&self, seat: api::SeatRef) -> api::NamedSeats {
+        let section = self.map.sections.get(seat.section as usize).map(api::NamedSeats::of_section);
+        let labels = self.seat(seat).map(|(row, seat)| (row.label.clone(), seat.number.clone()));
+        let (row, first) = labels.unwrap_or_default();
+        api::NamedSeats { row, first, count: 1, ..section.unwrap_or_default() }
+    }
+
+    pub(crate) fn is_table(&self, seat: api::SeatRef) -> bool {
+        self.tables.contains(&seat.section)
     }
 }

@@ -106,7 +106,7 @@ async fn choices(cx: &Context, sale: &Sale) -> Result<Markup, Error> {
     let mut options = vec![(String::new(), cx.t("waitlist.any").to_owned())];
     options.extend(sections.iter().filter_map(|it| {
         let name = match it.starts_ms {
-            0 => cx.section(event, sale.section_name(it.section)?),
+            0 => cx.name(event, sale.section_name(it.section)?).to_owned(),
             starts_ms => cx.date_time(starts_ms, &event.time_zone),
         };
         Some((it.section.to_string(), name))

@@ -1,7 +1,7 @@
 //! What an event sells, in the form that people read and edit.
 //!
-//! Products are not stored. `list` derives them from the plan, the policy and the price list, and `edit` changes those
-//! three in a `draft`. `entry` writes the entry rules, `hours` the time slots, and `line` the stops and coaches.
+//! `list` joins what the layout, the policy and the price list store of each product, and `edit` changes those three
+//! in a `draft`. `entry` writes the entry rules, `hours` the time slots, and `line` the stops and coaches.
 
 mod draft;
 mod edit;
@@ -50,7 +50,7 @@ pub struct ProductTicketType {
 
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct Product {
-    /// The index of its first section.
+    /// The index of the section with which it began. It stays when the product is renamed or loses time slots.
     pub id: u16,
     pub name: String,
     pub kind: Kind,
@@ -139,22 +139,18 @@ impl From<ProductKind> for Kind {
 
 /// Returns the name of a section's product, which has neither the time of a slot nor the stops of a leg.
 pub fn name<'a>(sale: &Sale, map: &'a SeatMap, section: u16) -> &'a str {
-    let line = sale.inventory().line.as_ref();
-    let line = line.filter(|_| sale.product_kind(section) == ProductKind::Trip);
-    let stops = line.map_or(&[][..], |line| &line.stops);
+    let is_repeated = sale.product_kind(section) == ProductKind::Trip || sale.slot(section).is_some();
     let found = map.sections.get(usize::from(section));
-    let is_repeated = line.is_some() || sale.slot(section).is_some();
-    found.map_or("", |it| if is_repeated { shared_name(it, stops) } else { &it.name })
+    found.map_or("", |it| if is_repeated { shared_name(it) } else { &it.name })
 }
 
 /// Returns the name that a time slot or a leg shares with the others of its product.
-pub fn shared_name<'a>(Section { name, slot, .. }: &'a Section, stops: &[String]) -> &'a str {
-    if let Some(slot) = slot {
-        return &slot.product;
+pub fn shared_name(section: &Section) -> &str {
+    match (&section.slot, &section.leg) {
+        (Some(slot), _) => &slot.product,
+        (None, Some(leg)) => &leg.vehicle,
+        (None, None) => &section.name,
     }
-    // The name of a stop may contain brackets too.
-    let starts = stops.iter().filter_map(|stop| name.find(&format!(" ({stop} ")));
-    &name[..starts.min().or(name.rfind(" (")).unwrap_or(name.len())]
 }
 
 /// Lists an event's products in the order of its plan. `map` must be the sale's current layout.
@@ -177,6 +173,7 @@ pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> 
             first.prices = list_prices(sale, timed.category).unwrap_or_default();
         }
         products.push(Product {
+            id: timed.id,
             slots: timed.slots,
             sections: Vec::new(),
             taken: 0,

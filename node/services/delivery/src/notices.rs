@@ -196,10 +196,8 @@ impl Writer<'_> {
     }
 
     fn translated_section(&self, section: u16) -> String {
-        let section = self.context.map.sections.get(usize::from(section));
-        let name = section.map_or("", |it| &it.name);
-        let name = self.context.performance.translate_section(name, self.tag);
-        self.language.locale().dated_section(&name)
+        let name = onsale_engine::seat_names::trip_section(&self.context.map, section, section);
+        self.context.performance.section_name(self.language.locale(), self.tag, &name)
     }
 
     /// Names an offered ticket without its number, which staff accept at the entrance.

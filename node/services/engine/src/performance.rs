@@ -5,14 +5,16 @@ use std::sync::Arc;
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::{SaleId, SeatRef};
+use onsale_locale::names::SectionParts;
 use onsale_locale::{Language, names};
 use onsale_log::v1::PutListing;
 use onsale_map::Map;
 use onsale_plan::names::{SeatRange, seat_names};
-use onsale_proto::channel::v1::SeatMap;
+use onsale_proto::channel::v1::{NamedSeats, SeatMap};
 use onsale_units::visit::Visit;
 
 use crate::routing::{EventEntry, cluster_map};
+use crate::seat_names::trip_section;
 
 #[derive(Clone, Debug, Default)]
 pub struct Performance {
@@ -84,9 +86,14 @@ impl Performance {
         names::in_language(listed, language).unwrap_or(name)
     }
 
-    /// Translates a section's name. One such as `Coach 1 (Hamburg – Berlin)` is translated part by part.
-    pub fn translate_section(&self, name: &str, language: &str) -> String {
-        names::section(name, &|part| self.translate(part, language).to_owned())
+    /// Names the section of some seats for a reader of `tag`. A time slot or a leg is translated part by part.
+    pub fn section_name(&self, language: &Language, tag: &str, seats: &NamedSeats) -> String {
+        let parts = match (&seats.slot, &seats.leg) {
+            (Some(slot), _) => SectionParts::Slot { product: &slot.product, local_start_ms: slot.local_start_ms },
+            (None, Some(leg)) => SectionParts::Leg { vehicle: &leg.vehicle, from: &leg.from_stop, to: &leg.to_stop },
+            (None, None) => SectionParts::Plain,
+        };
+        language.section(&seats.section, parts, &|part| self.translate(part, tag).to_owned())
     }
 
     /// Names a ticket's seat for a reader of `tag`. A trip ends in `last_section`, and the rows of the sections in
@@ -104,11 +111,7 @@ impl Performance {
         let Some(seat) = seat_names(map, run).pop() else {
             return String::new();
         };
-        let name = match map.sections.get(usize::from(last_section)) {
-            Some(last) if last.name != seat.section => names::trip_section(seat.section, &last.name),
-            _ => seat.section.to_owned(),
-        };
-        let name = language.dated_section(&self.translate_section(&name, tag));
+        let name = self.section_name(language, tag, &trip_section(map, place.section, last_section));
         language.seats(&name, seat.row, [seat.first; 2], tables.contains(&place.section))
     }
 
@@ -147,6 +150,7 @@ pub fn calendar_id(event_id: SaleId, ticket_secret: [u8; 32]) -> String {
 #[cfg(test)]
 mod tests {
     use onsale_log::v1::{ListedName, ListedText};
+    use onsale_proto::channel::v1::Leg;
 
     use super::*;
 
@@ -157,8 +161,10 @@ mod tests {
         let texts = vec![ListedText { language: "zh".into(), names: names.into(), ..Default::default() }];
         let listing = Some(Arc::new(PutListing { texts, ..Default::default() }));
         let train = Performance { listing, ..Default::default() };
-        let name = "Coach 1 (Halle (Saale) – Berlin)";
-        assert_eq!(train.translate_section(name, "zh_CN"), "1 车 (Halle (Saale) – 柏林)");
-        assert_eq!(train.translate_section(name, "en"), name);
+        let leg = Leg { vehicle: "Coach 1".into(), from_stop: "Halle (Saale)".into(), to_stop: "Berlin".into() };
+        let seats = NamedSeats { section: leg.name(), leg: Some(leg), ..Default::default() };
+        let name = |tag| train.section_name(&Language::default(), tag, &seats);
+        assert_eq!(name("zh_CN"), "1 车 (Halle (Saale) – 柏林)");
+        assert_eq!(name("en"), "Coach 1 (Halle (Saale) – Berlin)");
     }
 }

@@ -10,7 +10,7 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_plan::LayoutError;
 use onsale_plan::names::{Named, SeatRange, seat_names};
 use onsale_plan::slots::TimedProduct;
-use onsale_proto::channel::v1::{NamedSeats, SeatMap};
+use onsale_proto::channel::v1::{NamedSeats, SeatMap, Section};
 use onsale_units::lock;
 use xxhash_rust::xxh3::xxh3_128;
 
@@ -98,7 +98,11 @@ fn names_of(map: &SeatMap, seats: &SeatRuns) -> Vec<NamedSeats> {
         first: run.first,
         count: run.count.into(),
     });
-    runs.flat_map(|run| seat_names(map, run)).map(to_proto).collect()
+    let names = runs.flat_map(|run| {
+        let section = map.sections.get(usize::from(run.section));
+        seat_names(map, run).into_iter().filter_map(move |named| Some(to_proto(section?, named)))
+    });
+    names.collect()
 }
 
 fn seat_count(map: &SeatMap) -> usize {
@@ -107,13 +111,13 @@ fn seat_count(map: &SeatMap) -> usize {
     map.sections.len() + rows.map(|row| row.seats.len()).sum::<usize>()
 }
 
-fn to_proto(named: Named<'_>) -> NamedSeats {
+fn to_proto(section: &Section, named: Named<'_>) -> NamedSeats {
     NamedSeats {
-        section: named.section.into(),
         row: named.row.into(),
         first: named.first.into(),
         last: named.last.into(),
         count: named.count,
+        ..NamedSeats::of_section(section)
     }
 }
 
@@ -125,16 +129,25 @@ pub fn place_name(map: &SeatMap, SeatRef { section, seat }: SeatRef) -> String {
 
 /// Returns the name of a ticket's seat. For a trip, it shows the first and last stops: `Coach 1 (Kiel – Basel)/3/2`.
 pub fn ticket_seat_name(map: &SeatMap, head: SeatRef, last_section: u16) -> String {
-    let name = place_name(map, head);
-    let section = |index: u16| Some(map.sections.get(usize::from(index))?.name.as_str());
-    match section(head.section).zip(section(last_section)) {
-        Some((first, last)) if first != last => name.replacen(first, &trip_section_name(first, last), 1),
-        _ => name,
+    if head.section == last_section {
+        return place_name(map, head);
     }
+    let trip = trip_section(map, head.section, last_section);
+    let names = seat_names(map, SeatRange { section: head.section, first: head.seat, count: 1 });
+    let seat = names.into_iter().next();
+    seat.map(|seat| Named { section: &trip.section, ..seat }.to_string()).unwrap_or_default()
 }
 
-pub fn trip_section_name(first: &str, last: &str) -> String {
-    onsale_locale::names::trip_section(first, last)
+/// Names a ticket's section. `last` differs from `first` only for a trip of several legs.
+pub fn trip_section(map: &SeatMap, first: u16, last: u16) -> NamedSeats {
+    let section = |index: u16| map.sections.get(usize::from(index)).map(NamedSeats::of_section);
+    let mut name = section(first).unwrap_or_default();
+    if first != last
+        && let Some(last) = section(last)
+    {
+        name.extend_to(&last);
+    }
+    name
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::holds::HeldTicket;
-use onsale_engine::seat_names::trip_section_name;
 use onsale_proto::channel::v1 as pb;
 
 use crate::output;
@@ -84,10 +83,7 @@ impl Unlabelled {
     ) -> pb::GetHoldResponse {
         let tickets = self.response.tickets.iter_mut();
         for (ticket, [first, last]) in tickets.zip(end_seats.as_chunks::<2>().0) {
-            let name = ticket.name.insert(first.clone());
-            if first.section != last.section {
-                name.section = trip_section_name(&first.section, &last.section);
-            }
+            ticket.name.insert(first.clone()).extend_to(last);
         }
         self.response.names = seats;
         self.response

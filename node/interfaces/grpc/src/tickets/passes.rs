@@ -9,7 +9,6 @@ use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
-use onsale_engine::seat_names::trip_section_name;
 use onsale_engine::wallets::SignError;
 use onsale_proto::channel::v1::{
     FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest, GetGooglePassResponse,
@@ -167,11 +166,11 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &s
     if ticket.trip.is_some()
         && let Some((first, last)) = first.as_mut().zip(others.last())
     {
-        first.section = trip_section_name(&first.section, &last.section);
+        first.extend_to(last);
         others.clear();
     }
     let seats = first.into_iter().chain(others).map(|seat| Seat {
-        section: style.language.dated_section(&event.translate_section(&seat.section, language)),
+        section: event.section_name(&style.language, language, &seat),
         row: seat.row,
         number: seat.first,
     });

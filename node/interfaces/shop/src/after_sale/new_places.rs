@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 use super::OrderChange;
 use super::best_seats::Search;
 use crate::offer::Sale;
-use crate::order_link::coach;
 use crate::picker::{Choice, Picker, picker};
 use crate::plan::availability::Availability;
 use crate::plan::{Plan, plan, seats_of_runs};
@@ -237,8 +236,8 @@ impl NewPlaces {
         let (cx, sale) = (change.cx, &self.sale);
         let map_section = self.plan.map.sections.get(section as usize);
         let name = map_section.map_or("", |section| &section.name);
-        let trip = self.trip.as_ref();
-        let name = trip.map_or(name, |trip| coach(name, &trip.from_stop));
+        let leg = map_section.and_then(|section| section.leg.as_ref()).filter(|_| self.trip.is_some());
+        let name = leg.map_or(name, |leg| &leg.vehicle);
         let first_seat = api::SeatRef { section, seat: 0 };
         let category = self.plan.category(first_seat).unwrap_or(0);
         let category_offer = sale.offer.categories.get(category as usize);

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::venue::SEATS_MAX;
 use onsale_map::CollectMap as _;
-use onsale_proto::channel::v1::{SeatMap, Section};
+use onsale_plan::products::{assign_leg, rename};
+use onsale_plan::slots::product_name;
+use onsale_proto::channel::v1::{Leg, SeatMap};
 use onsale_units::text::same_in_order;
 use onsale_units::{Message, message};
 use schemars::JsonSchema;
@@ -352,7 +354,10 @@ impl<'a> Step<'a> {
                 let old_name = section.name.clone();
                 match section.slot.as_ref().filter(|_| old.slots > 0).map(|it| it.local_start_ms) {
                     Some(start_ms) => onsale_plan::slots::assign(section, &self.name, start_ms),
-                    None => section.name = old_name.replacen(&old.name, &self.name, 1),
+                    None => match section.leg.clone().filter(|_| old.kind == Kind::Trip) {
+                        Some(leg) => assign_leg(section, Leg { vehicle: self.name.clone(), ..leg }),
+                        None => rename(section, &old_name.replacen(&old.name, &self.name, 1)),
+                    },
                 }
                 renames.insert(old_name, Some(section.name.clone()));
             }
@@ -490,10 +495,6 @@ fn section_indices(map: &SeatMap, product: &Product) -> Vec<usize> {
         !section.retired && (is_slot || product.sections.contains(at))
     });
     sections.map(|(at, _)| usize::from(at)).collect()
-}
-
-fn product_name(section: &Section) -> &str {
-    section.slot.as_ref().map_or(&section.name, |slot| &slot.product)
 }
 
 /// Returns a product's name as the plan spells it.

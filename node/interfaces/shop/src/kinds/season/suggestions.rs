@@ -31,7 +31,7 @@ pub fn find(
         let Some(states) = states.collect::<Option<Vec<_>>>().filter(|_| party > 0) else {
             continue;
         };
-        let names = api::NamedSeats { section: section.name.clone(), count: party, ..Default::default() };
+        let names = api::NamedSeats { count: party, ..api::NamedSeats::of_section(section) };
         let has_room = states
             .iter()
             .all(|state| state.held_count + state.sold_count + state.blocked_count + party <= state.capacity);

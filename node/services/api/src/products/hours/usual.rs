@@ -81,7 +81,7 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct, around: Option<Da
     let closed = Vec::from_iter(closed.map(|day| day.to_string()));
     Some(UsualHours {
         closed,
-        id: product.first,
+        id: product.id,
         name: product.name,
         last_day: last.to_string(),
         capacity,

@@ -1,8 +1,9 @@
 //! Adds, resizes and retires the vehicles of a line. A vehicle has one section for each leg, all with the same seats.
 
 use onsale_core::inventory::SEAT_LEGS_MAX;
+use onsale_plan::products::assign_leg;
 use onsale_plan::revision::{capacity, seats};
-use onsale_proto::channel::v1::{Row, Seat, Section};
+use onsale_proto::channel::v1::{Leg, Row, Seat, Section};
 use onsale_units::message;
 
 use super::{Draft, VehicleEdit, are_names};
@@ -55,7 +56,8 @@ pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit
             let index = legs.get(at).map_or_else(|| append(draft, model.clone()), |it| usize::from(*it));
             first_sections.extend((at == 0).then_some(index));
             let section = &mut draft.map.sections[index];
-            section.name = format!("{} ({} – {})", vehicle.name.trim(), leg[0], leg[1]);
+            let (from_stop, to_stop) = (leg[0].clone(), leg[1].clone());
+            assign_leg(section, Leg { vehicle: vehicle.name.trim().to_owned(), from_stop, to_stop });
             resize(section, index, vehicle.capacity);
             match category {
                 Some(category) if section.rows.is_empty() => section.category = category,
