@@ -51,6 +51,7 @@ mod request_names;
 mod revision;
 mod rollout;
 mod safeguard;
+mod sale_kinds;
 mod seasons;
 mod second_factor;
 mod series;

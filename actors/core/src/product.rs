@@ -1,10 +1,39 @@
-//! Describes what a section sells. A product is a view of the plan and the policy, so it is not stored.
+//! Describes what a sale and each of its sections sell, from their stored state.
 //!
 //! Tickets, emails, the shop and the counter all read this description. Names belong to the layout, outside the domain.
 
 use std::collections::BTreeSet;
 
 use crate::inventory::Slot;
+
+/// What a sale is. Only an event appears in lists of events, and only its places count as tickets or capacity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum SaleKind {
+    #[default]
+    Event,
+    Membership,
+    GiftCards,
+}
+
+stored!(SaleKind: 1 Event, 2 Membership, 3 GiftCards);
+
+impl SaleKind {
+    pub fn is_event(self) -> bool {
+        match self {
+            SaleKind::Event => true,
+            SaleKind::Membership | SaleKind::GiftCards => false,
+        }
+    }
+
+    /// Returns the product of an unnumbered section that has no role and no time slot.
+    pub fn plain_product(self) -> ProductKind {
+        match self {
+            SaleKind::Event => ProductKind::Admission,
+            SaleKind::Membership => ProductKind::Membership,
+            SaleKind::GiftCards => ProductKind::GiftCard,
+        }
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProductKind {
@@ -17,6 +46,8 @@ pub enum ProductKind {
     Tables,
     /// One leg of a coach.
     Trip,
+    Membership,
+    GiftCard,
 }
 
 /// Times are Unix milliseconds.

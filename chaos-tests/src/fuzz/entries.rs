@@ -269,6 +269,7 @@ fn changes() -> Vec<Change> {
             ..log::PutRehearsal::default()
         }),
         Change::SetTestMode(log::SetTestMode { sale_id: 9, test_mode: false }),
+        Change::SetSaleKind(log::SetSaleKind { sale_id: 9, kind: log::SaleKind::GiftCards.into() }),
         Change::PutUploadSettings(log::UploadSettings::default()),
         Change::PinUploads(log::PinUploads::default()),
         Change::FreeUploads(log::FreeUploads { now_ms: 1 }),

@@ -183,6 +183,7 @@ pub fn draft_audit_record(change: &Change, principal: impl FnOnce() -> Option<By
         Change::BindPaymentAccounts(bind) => (format!("payment accounts [{}]", bind.names.join(", ")), bind.sale_id),
         Change::ScheduleSale(schedule) => (String::new(), schedule.sale_id),
         Change::SetTestMode(set) => (String::new(), set.sale_id),
+        Change::SetSaleKind(set) => (String::new(), set.sale_id),
         Change::RemoveWebhook(id) => (format!("webhook {id}"), 0),
         Change::PutRehearsal(put) => (String::new(), put.sale_id),
         Change::OfferLanguages(offer) => (format!("profile {:?}", offer.organiser), 0),

@@ -45,6 +45,8 @@ pub(crate) const STOPPED_WEBHOOKS: Level = 5;
 /// The map records that a configured webhook has answered 410.
 pub const DISABLED_WEBHOOKS: Level = 5;
 pub const REPLICA_COUNT: Level = 5;
+/// The map lists the kind of each sale.
+pub const SALE_KINDS: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;
 

@@ -240,6 +240,7 @@ impl Map {
             Change::ReplaceSecret(replace) => self.replace_secret(replace),
             Change::ScheduleSale(schedule) => self.schedule_sale(schedule),
             Change::SetTestMode(set) => self.set_test_mode(set),
+            Change::SetSaleKind(set) => self.set_sale_kind(set),
             Change::PutRehearsal(put) => self.put_rehearsal(put),
             Change::ChangeOwnerEmails(change) => self.change_owner_emails(change),
             Change::PutWebhook(put) => self.put_webhook(put),

@@ -289,8 +289,9 @@ impl RewindReport {
             organiser,
             starts_at_ms,
             test_mode,
-            // Follows the event's own state.
+            // These follow the event's own state.
             state: _,
+            kind: _,
             details,
         } = entry;
         let Some(later) = later else {

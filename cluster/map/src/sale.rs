@@ -23,12 +23,15 @@ pub struct SaleEntry {
     pub starts_at_ms: i64,
     pub test_mode: bool,
     pub state: SaleState,
+    /// A copy of the sale's own kind. Below `level::SALE_KINDS`, every sale is listed as an event.
+    pub kind: pb::SaleKind,
     pub details: pb::SaleDetails,
 }
 
 impl SaleEntry {
     pub fn to_reserve_change(&self) -> pb::ReserveSale {
-        let SaleEntry { sale_id, group, name, venue, organiser, starts_at_ms, test_mode, state: _, details } = self;
+        let SaleEntry { sale_id, group, name, venue, organiser, starts_at_ms, test_mode, state: _, kind: _, details } =
+            self;
         pb::ReserveSale {
             sale_id: *sale_id,
             group_id: *group,
@@ -92,6 +95,7 @@ impl SaleEntry {
             starts_at_ms: *starts_at_ms,
             test_mode: *test_mode,
             state,
+            kind: pb::SaleKind::Unspecified,
             details: details.clone().unwrap_or_default(),
         }
     }
@@ -185,6 +189,12 @@ impl Map {
 
     pub(super) fn set_test_mode(&mut self, set: &pb::SetTestMode) -> Result<(), MapRejection> {
         self.sales.get_mut(&set.sale_id).ok_or(MapRejection::UnknownSale)?.test_mode = set.test_mode;
+        Ok(())
+    }
+
+    pub(super) fn set_sale_kind(&mut self, set: &pb::SetSaleKind) -> Result<(), MapRejection> {
+        let kind = pb::SaleKind::try_from(set.kind).map_err(|_| MapRejection::BadValue)?;
+        self.sales.get_mut(&set.sale_id).ok_or(MapRejection::UnknownSale)?.kind = kind;
         Ok(())
     }
 

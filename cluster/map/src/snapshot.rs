@@ -92,6 +92,7 @@ impl Map {
                 .map(|sale| pb::PlacedSale {
                     sale: Some(sale.to_reserve_change()),
                     state: sale.state.to_proto() as i32,
+                    kind: sale.kind.into(),
                 })
                 .collect(),
             assignments: assignments
@@ -258,7 +259,7 @@ impl Map {
             let state = SaleState::from_proto(placed.state()).map_err(invalid)?;
             let sale = placed.sale.as_ref();
             let sale = sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
-            map.insert_actor(SaleEntry::from_proto(sale, state));
+            map.insert_actor(SaleEntry { kind: placed.kind(), ..SaleEntry::from_proto(sale, state) });
         }
         for change in &assignments {
             map.put_assignment(change).map_err(invalid)?;

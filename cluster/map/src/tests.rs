@@ -82,6 +82,20 @@ fn full_map() -> Map {
 }
 
 #[test]
+fn sale_keeps_its_kind() {
+    let set = |sale_id, kind| Change::SetSaleKind(pb::SetSaleKind { sale_id, kind });
+    let mut map = full_map();
+    assert_eq!(map.apply(&set(78, 1)), Err(MapRejection::UnknownSale));
+    assert_eq!(map.apply(&set(77, 99)), Err(MapRejection::BadValue));
+    map.apply(&set(77, pb::SaleKind::GiftCards.into())).unwrap();
+    map.apply(&reserve(77, 1)).expect("its creation can be retried");
+    map.apply(&Change::DescribeSale(map.sales[&77].to_describe_change())).unwrap();
+    map.apply(&Change::ScheduleSale(pb::ScheduleSale { sale_id: 77, ..Default::default() })).unwrap();
+    let restored = Map::decode(map.encode()).unwrap();
+    assert_eq!(restored.sales[&77].kind, pb::SaleKind::GiftCards);
+}
+
+#[test]
 fn rejected_changes_change_nothing() {
     use MapRejection::*;
     let remove_node = |node_id| Change::RemoveNode(pb::RemoveNode { node_id });

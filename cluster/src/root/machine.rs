@@ -131,7 +131,7 @@ impl SharedMap {
     }
 }
 
-/// Returns the sale whose state, group, organiser, date or mode a change may affect.
+/// Returns the sale whose state, group, organiser, date, mode or kind a change may affect.
 fn changed_sale(change: &Change) -> Option<u64> {
     match change {
         Change::ReserveSale(it) => Some(it.sale_id),
@@ -139,6 +139,7 @@ fn changed_sale(change: &Change) -> Option<u64> {
         Change::DescribeSale(it) => Some(it.sale_id),
         Change::ScheduleSale(it) => Some(it.sale_id),
         Change::SetTestMode(it) => Some(it.sale_id),
+        Change::SetSaleKind(it) => Some(it.sale_id),
         Change::MoveSale(it) => Some(it.sale_id),
         Change::RemoveSale(it) => Some(it.sale_id),
         _ => None,

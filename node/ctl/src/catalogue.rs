@@ -39,9 +39,13 @@ impl Catalogue {
         let mut events = BTreeMap::new();
         let mut next = Some(String::new());
         while let Some(token) = next {
-            let search =
-                api::request::<api::SearchCatalogue>().with_query(&[("page_size", "1000"), ("page", token.as_str())]);
-            let Ok(page) = search.and_then(|it| client.send_request::<Page>(&it)) else {
+            let query = [("page_size", "1000"), ("page", token.as_str()), ("all_sale_kinds", "true")];
+            let read = |query: &[(&str, &str)]| {
+                let search = api::request::<api::SearchCatalogue>().with_query(&query);
+                search.and_then(|it| client.send_request::<Page>(&it))
+            };
+            // A node of release 0.4 refuses the last parameter, and lists every kind without it.
+            let Ok(page) = read(&query).or_else(|_| read(&query[..2])) else {
                 break;
             };
             events.extend(page.events.into_iter().map(|it| (SaleId(it.event_id), it)));

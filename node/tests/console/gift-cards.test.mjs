@@ -46,6 +46,9 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await press(dialog, "Put on sale");
   await page.waitForURL(/#\/events\/\d+/);
   const seller = /events\/(\d+)/.exec(page.url())[1];
+  await go(page, `#/events/${seller}`);
+  await page.locator(`a[href="#/events/${seller}/prices"]`).first().waitFor();
+  assert.doesNotMatch(await page.innerText("main"), /Waiting room|Check-in|another hall|300,000/);
   const [first, second] = [await cluster.event(SHOW), await cluster.event(SHOW)];
 
   const shop = await visitor();

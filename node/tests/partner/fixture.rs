@@ -152,6 +152,7 @@ impl Router for FakeRouter {
     fn event(&self, sale: SaleId) -> Option<EventEntry> {
         self.sales.get(sale).map(|_| EventEntry {
             sale,
+            kind: Default::default(),
             name: "Opening night".into(),
             venue: "The Bowl".into(),
             organiser: "us".into(),

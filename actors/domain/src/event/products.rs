@@ -1,5 +1,5 @@
-//! Describes what each section sells, its *product*: seats, admission, timed entry, a pass or an add-on, with its
-//! times.
+//! Describes what each section sells, its *product*: seats, admission, timed entry, a pass, an add-on or a card,
+//! with its times.
 
 use std::collections::BTreeSet;
 
@@ -12,16 +12,23 @@ use crate::sale::parts::{Calendar, Catalogue};
 
 impl Sale {
     pub fn product(&self, section: u16) -> Product<'_> {
-        self.catalogue().product(section)
+        let product = self.catalogue().product(section);
+        Product { kind: self.kind_in_sale(product.kind), ..product }
     }
 
     pub fn product_of_type(&self, section: u16, ticket_type: &str) -> Product<'_> {
-        self.catalogue().describe_product(section, Some(ticket_type))
+        let product = self.catalogue().describe_product(section, Some(ticket_type));
+        Product { kind: self.kind_in_sale(product.kind), ..product }
     }
 
     pub fn product_kind(&self, section: u16) -> ProductKind {
         let (kind, _related) = self.catalogue().product_role(section);
-        kind
+        self.kind_in_sale(kind)
+    }
+
+    /// The plan and the policy know only places. The sale's kind says what a plain one is.
+    fn kind_in_sale(&self, kind: ProductKind) -> ProductKind {
+        if kind == ProductKind::Admission { self.kind().plain_product() } else { kind }
     }
 
     /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in
@@ -33,7 +40,13 @@ impl Sale {
             && match product.kind {
                 ProductKind::AddOn => true,
                 ProductKind::Pass => false,
-                _ => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
+                ProductKind::Seats
+                | ProductKind::Admission
+                | ProductKind::TimedEntry
+                | ProductKind::Tables
+                | ProductKind::Trip
+                | ProductKind::Membership
+                | ProductKind::GiftCard => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
             }
     }
 

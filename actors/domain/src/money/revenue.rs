@@ -34,7 +34,7 @@ pub enum RevenueItem {
     /// The change in the value of unspent vouchers.
     Vouchers,
     ProviderFees,
-    /// A count: issued less returned.
+    /// A count: issued less returned. Only an event has tickets.
     Tickets,
 }
 
@@ -68,9 +68,10 @@ impl Sale {
 
     /// Works like `revenue_lines`, with separate numbers for the orders and the postings.
     pub fn revenue_lines_of(&self, orders: Range<u32>, postings: Range<u32>, add: &mut dyn FnMut(RevenueLine)) {
+        let has_tickets = self.kind().is_event();
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
             let has_currency = currency != [0; 3];
-            if amount != 0 && has_currency {
+            if amount != 0 && has_currency && (has_tickets || item != RevenueItem::Tickets) {
                 add(RevenueLine { at_ms: self.date_of(at_ms), currency, item, amount });
             }
         };

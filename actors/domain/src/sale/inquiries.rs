@@ -4,6 +4,7 @@ use onsale_core::hold::Hold;
 use onsale_core::idempotency::RETENTION_MS;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::orders::{LATE_PAYMENT_MS, Payment, Stage, WaitStage};
+use onsale_core::product::SaleKind;
 use onsale_core::rejection::Rejection;
 
 use crate::orders::season_part::Season;
@@ -14,6 +15,17 @@ use crate::sale::after_sale::FundSource;
 use crate::sale::references::table::Subject;
 
 impl Sale {
+    /// Returns what this sale is. It follows from the terms that only such a sale has, so the two cannot disagree.
+    pub fn kind(&self) -> SaleKind {
+        if self.sells_gift_cards() {
+            SaleKind::GiftCards
+        } else if self.membership_plan().is_some() {
+            SaleKind::Membership
+        } else {
+            SaleKind::Event
+        }
+    }
+
     /// Returns whether a vault entry belongs to a checkout that can no longer become an order, and so can be dropped.
     pub(crate) fn is_abandoned(&self, entry: &VaultEntry, now_ms: u64) -> bool {
         let Origin::Checkout { order, hold, .. } = entry.origin else {

@@ -237,6 +237,7 @@ fn first_map() -> Map {
         details: Default::default(),
         test_mode: false,
         state: SaleState::Opened,
+        kind: Default::default(),
     };
     map.sales.insert(SALE.0, entry);
     map

@@ -302,6 +302,7 @@ pub(crate) fn entry(sale_id: SaleId, group: GroupId, event: &NewEvent) -> SaleEn
         starts_at_ms: event.starts_at_ms,
         test_mode: event.rules.test_mode,
         state: SaleState::Reserved,
+        kind: Default::default(),
         details: event.details.clone(),
     }
 }

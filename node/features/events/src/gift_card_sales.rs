@@ -29,6 +29,8 @@ impl EventAdmin {
         if !self.node.query(event_id, |sale, _| sale.sells_gift_cards()).await? {
             self.forbid_card_transfers(&call.caller, event_id, call.key).await?;
         }
-        self.money.issue_gift_cards(event_id, Issue::Sell).await
+        let applied = self.money.issue_gift_cards(event_id, Issue::Sell).await?;
+        self.list_kind(event_id).await?;
+        Ok(applied)
     }
 }

@@ -43,6 +43,10 @@ impl EventAdmin {
     ) -> Answer<HallMove> {
         let key = call.key;
         self.node.leading_replica(event_id)?;
+        if !self.node.query(event_id, |sale, _| sale.kind().is_event()).await? {
+            let reason = "only an event can move to another hall, and this sale is not one";
+            return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+        }
         let (change, assigned) = (request.change()?, request.assignments()?);
         let mut hall = self.wanted_plan(&call.caller, event_id, request.plan.take(), request.hall_id.take()).await?;
         let _guard = self.node.event_locks.lock(event_id).await;

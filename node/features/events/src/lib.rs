@@ -27,6 +27,7 @@ mod referrals;
 mod rehearsal;
 mod reschedule;
 mod revision;
+mod sale_kind;
 pub mod schedule;
 pub mod seats;
 mod section_status;

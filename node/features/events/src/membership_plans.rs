@@ -36,6 +36,7 @@ impl EventAdmin {
         let is_suitable = self.node.query(event_id, move |sale, _| {
             sale.membership_plan().is_some()
                 || is_undated
+                    && sale.kind().is_event()
                     && sale.orders_placed() == 0
                     && onsale_domain::promotions::memberships::suits_plan(sale.policy())
                     && matches!(sale.venue().sections[..], [SectionPlan::General { .. }])
@@ -53,6 +54,8 @@ impl EventAdmin {
         self.node.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event: event_id }).await?;
         let change = MembershipChange::Plan { plan };
         let set = self.node.run_service(event_id, key, Service::ChangeMemberships { change });
-        self.node.choose_unsafely(&entry.organiser, choice.as_slice(), set).await
+        let applied = self.node.choose_unsafely(&entry.organiser, choice.as_slice(), set).await?;
+        self.list_kind(event_id).await?;
+        Ok(applied)
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_proto::channel::v1::{SeatMap, Section, TimeSlot};
-use onsale_units::slot::{SlotStart, from_local_ms, to_local_ms};
+use onsale_units::slot::{SlotStart, from_local_ms};
 
 const RECENT_SLOTS: usize = 500;
 

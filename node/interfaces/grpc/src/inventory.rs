@@ -153,7 +153,11 @@ fn describe_products(sale: &Sale, offers: &mut [pb::SectionOffer]) {
             ProductKind::AddOn => SectionKind::Addition,
             ProductKind::Tables => SectionKind::Tables,
             ProductKind::Trip => SectionKind::Leg,
-            _ => SectionKind::Single,
+            ProductKind::Seats
+            | ProductKind::Admission
+            | ProductKind::TimedEntry
+            | ProductKind::Membership
+            | ProductKind::GiftCard => SectionKind::Single,
         });
         offer.product_id = offer.section;
         if product.kind == ProductKind::Trip {

@@ -12,6 +12,7 @@ import { follow, staleNotice } from "./live.js";
 import { EVENT_PAGES, PAGES, isOpen } from "./pages.js";
 import { signIn } from "./pages/sign-in.js";
 import { problemBanner } from "./problems.js";
+import { hasTab, kindOf } from "./sale-kinds.js";
 import { runShortcut } from "./shortcuts.js";
 import { askForCode, askForPassword } from "./team/prompts.js";
 import { enrolment } from "./team/second-factor.js";
@@ -102,11 +103,14 @@ async function loadEvent(id, part, signal) {
     refill(badges, state, () => eventBadges(state));
   };
   showPhase(event);
+  const [homeName, homeAddress] = kindOf(event).home;
+  const mayGoHome = PAGES.some((page) => page.name === homeName && isOpen(page, may));
+  const home = mayGoHome ? [t(`page.${homeName}`), homeAddress] : [t("page.catalogue"), "#/events"];
   /** @type {Heading} */
   const head = {
     title: event.name,
     badges,
-    back: event.series_id ? [t("series.all"), `#/series/${id}`] : [t("page.catalogue"), "#/events"],
+    back: event.series_id ? [t("series.all"), `#/series/${id}`] : home,
     subtitle: h(
       "span",
       { class: "facts" },
@@ -115,7 +119,7 @@ async function loadEvent(id, part, signal) {
     ),
     tabs: tabs(
       t("nav.event"),
-      EVENT_PAGES.filter((tab) => isOpen(tab, may) && tab.under === undefined).map((tab) => [
+      EVENT_PAGES.filter((tab) => isOpen(tab, may) && tab.under === undefined && hasTab(event, tab.name)).map((tab) => [
         t(`page.${tab.name}`),
         `${href}/${tab.part}`,
         tab.part === part,

@@ -3,6 +3,7 @@
 import { badge, dateTile, eventBadges } from "./components.js";
 import { h, link, meter } from "./dom.js";
 import { icon } from "./icons.js";
+import { isEvent } from "./sale-kinds.js";
 import { days, inLanguage, money, nameWithDate, number, t, time, timeElement } from "./text.js";
 
 /** @typedef {Api["CatalogueEvent"]} Listed */
@@ -23,7 +24,7 @@ export function bySeries(events) {
 
 /** @param {Listed[]} events */
 function soldCell(events) {
-  const counts = events.flatMap(({ seats, phase }) => (seats && phase !== "cancelled" ? [seats] : []));
+  const counts = events.filter(isEvent).flatMap(({ seats, phase }) => (seats && phase !== "cancelled" ? [seats] : []));
   const sold = counts.reduce((sum, seats) => sum + seats.sold, 0);
   const capacity = counts.reduce((sum, seats) => sum + seats.total - seats.blocked, 0);
   return h(

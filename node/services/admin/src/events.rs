@@ -11,7 +11,7 @@ use onsale_api::listing::DraftAccess;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::series::Series;
 use onsale_api::time_zone::Zone;
-use onsale_api::{responses, timestamp};
+use onsale_api::{responses, sale_kind, timestamp};
 use onsale_core::ids::SaleId;
 use onsale_engine::performance::Performance;
 use onsale_engine::query::Queries;
@@ -151,6 +151,7 @@ impl LocalNode {
         responses::EventEntry {
             moving: moving.map(describe_move),
             event_id: sale.sale_id,
+            sale_kind: sale_kind::listed(sale).into(),
             name: sale.name.clone(),
             venue: sale.venue.clone(),
             organiser: sale.organiser.clone(),

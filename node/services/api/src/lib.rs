@@ -55,6 +55,7 @@ pub mod requests;
 pub mod responses;
 pub mod revision;
 pub mod safety;
+pub mod sale_kind;
 pub mod section_status;
 pub mod series;
 pub mod sets;

@@ -97,6 +97,8 @@ pub enum Kind {
     AddOn,
     Tables,
     Trip,
+    Membership,
+    GiftCard,
 }
 
 /// How often a ticket admits. `in_and_out` needs an exit scan before each re-entry, and `custom` is any other limit.
@@ -133,6 +135,8 @@ impl From<ProductKind> for Kind {
             ProductKind::AddOn => Kind::AddOn,
             ProductKind::Tables => Kind::Tables,
             ProductKind::Trip => Kind::Trip,
+            ProductKind::Membership => Kind::Membership,
+            ProductKind::GiftCard => Kind::GiftCard,
         }
     }
 }

@@ -20,6 +20,7 @@ use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary, Reopened};
 use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
 use onsale_core::ids::SaleId;
+use onsale_core::product::SaleKind;
 use onsale_core::stored::Stored;
 use onsale_domain::Sale;
 use onsale_domain::event::schedule::Schedule;
@@ -53,6 +54,7 @@ const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
 /// The data that lets a scan of all events skip loading an archived one.
 pub struct ArchiveSummary {
     pub sale: SaleSummary,
+    pub kind: SaleKind,
     pub test_mode: bool,
     pub schedule: Option<Schedule>,
     pub attention: Counts,
@@ -82,6 +84,7 @@ impl ArchiveSummary {
 impl Stored for ArchiveSummary {
     fn put(&self, out: &mut Vec<u8>) {
         self.sale.clone().add_to(Event::default()).encode_to_vec().put(out);
+        self.kind.put(out);
         self.test_mode.put(out);
         self.schedule.put(out);
         self.attention.to_vec().put(out);
@@ -96,6 +99,7 @@ impl Stored for ArchiveSummary {
     fn take(bytes: &mut &[u8]) -> Option<ArchiveSummary> {
         Some(ArchiveSummary {
             sale: Event::decode(Vec::<u8>::take(bytes)?.as_slice()).ok()?.into(),
+            kind: Stored::take(bytes)?,
             test_mode: Stored::take(bytes)?,
             schedule: Stored::take(bytes)?,
             attention: Vec::<u64>::take(bytes)?.try_into().ok()?,
@@ -183,6 +187,7 @@ impl Archive for DirectoryArchive {
         let content = ArchiveSummary {
             business: None,
             sale: summary,
+            kind: sale.kind(),
             test_mode: sale.rules().test_mode,
             schedule: ArchiveSummary::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),

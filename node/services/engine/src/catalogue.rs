@@ -207,6 +207,7 @@ pub fn event_from_entry(entry: EventEntry) -> Event {
     let starts_at_local = (entry.starts_at_ms != 0).then(|| zone.local(entry.starts_at_ms));
     Event {
         event_id: entry.sale.0,
+        sale_kind: onsale_api::sale_kind::to_proto(entry.kind).into(),
         name: entry.name,
         venue: entry.venue,
         organiser: entry.organiser,

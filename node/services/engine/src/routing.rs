@@ -12,6 +12,7 @@ use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_actors::sale::ReadFailure;
 use onsale_core::ids::SaleId;
+use onsale_core::product::SaleKind;
 use onsale_log::v1::PutListing;
 use onsale_map::level::Level;
 
@@ -23,6 +24,7 @@ use crate::query_handlers::Handlers;
 #[derive(Clone, Debug, PartialEq)]
 pub struct EventEntry {
     pub sale: SaleId,
+    pub kind: SaleKind,
     pub name: String,
     pub venue: String,
     pub organiser: String,

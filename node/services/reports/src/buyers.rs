@@ -82,7 +82,7 @@ impl Purchase {
             contact,
             partner: if sale.rules().shared_buyers { ALL_PARTNERS } else { order.partner.0 },
             buyer: order.buyer.0,
-            tickets: sale.tickets(order.id).unwrap_or_default().len() as u32,
+            tickets: if sale.kind().is_event() { sale.tickets(order.id).unwrap_or_default().len() as u32 } else { 0 },
         })
     }
 }

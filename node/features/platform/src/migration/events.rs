@@ -58,6 +58,7 @@ impl PlatformAdmin {
                 if !is_done && !sales.peak_load().is_on() {
                     let jobs = async {
                         self.adopt_level(&sale).await?;
+                        self.events.sync_kind(sale.id()).await?;
                         self.close_empty_conditions(sale.id()).await?;
                         self.money.record_earlier_holders(sale.id()).await
                     };

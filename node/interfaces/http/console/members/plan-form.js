@@ -5,6 +5,7 @@ import { formDialog, submit } from "../ask.js";
 import { setUp, zoneField } from "../create.js";
 import { check, field, h, input, mutedText, select } from "../dom.js";
 import { currencyFields, defaultTypes, priceFields, readPrices } from "../products/fields.js";
+import { isEvent } from "../sale-kinds.js";
 import { organisers } from "../setup/organiser.js";
 import { unique } from "../terms/fields.js";
 import { browserZone, nameWithDate, t } from "../text.js";
@@ -131,7 +132,7 @@ async function create(given, classes, key) {
  */
 export async function planDialog(page, plans, plan) {
   const [all, names] = await Promise.all([get("/v1/events", page.signal), organisers(page.session, page.signal)]);
-  const events = all.events.filter(({ event_id }) => plans.every((other) => other.event_id !== event_id));
+  const events = all.events.filter((one) => isEvent(one) && plans.every((other) => other.event_id !== one.event_id));
   if (plan) {
     const own = events.filter(({ organiser }) => organiser === plan.organiser);
     return formDialog(

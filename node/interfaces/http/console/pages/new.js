@@ -8,6 +8,7 @@ import { field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
 import { currencyFields } from "../products/fields.js";
 import { KINDS, loadKind } from "../products/kinds.js";
+import { isEvent } from "../sale-kinds.js";
 import { hallPreview } from "../seat-map.js";
 import { dateFields } from "../setup/date-fields.js";
 import { organisers, rememberOrganiser } from "../setup/organiser.js";
@@ -113,6 +114,7 @@ export async function open(page) {
   const halls = saved.halls.filter(({ seats, standing }) => seats + standing > 0);
   // The organiser's newest event, apart from the sample, supplies the default venue and time zone.
   const latestEvent = events
+    .filter(isEvent)
     .filter(({ organiser, venue }) => organiser === names[0] && venue !== t("sample.venue"))
     .sort((a, b) => b.event_id - a.event_id)[0];
   heading({

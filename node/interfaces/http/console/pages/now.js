@@ -15,6 +15,7 @@ import { blocking, houseSeats } from "../house-seats.js";
 import { icon } from "../icons.js";
 import { repeat } from "../live.js";
 import { placesPanel } from "../revise/panel.js";
+import { isEvent } from "../sale-kinds.js";
 import { PALETTE, byPrice, legend, seatMap } from "../seat-map.js";
 import { slotCalendar } from "../slots/calendar.js";
 import { records } from "../table.js";
@@ -116,7 +117,7 @@ function phaseButtons(page, phase, hasRoom) {
     may("sales:pause") && phase === "paused" && at("resume", "primary"),
     may("events:manage") && (phase === "open" || phase === "paused") && confirmed("close"),
     may("events:manage") && phase === "closed" && event.test_mode && !event.cancelled && confirmed("reopen"),
-    may("events:manage") && event.test_mode && !hasRoom && rehearse(page),
+    may("events:manage") && event.test_mode && !hasRoom && isEvent(event) && rehearse(page),
   ];
 }
 
@@ -129,7 +130,9 @@ export async function open(page) {
   const room = h("div", { class: "live" });
   const calendar = await slotCalendar(page);
   // Unnumbered time slots have nothing to show on a map.
-  const hasMap = !calendar || (await get(`${path}/products`, signal)).products.some(({ seated }) => seated);
+  const hasPlaces = isEvent(page.event);
+  const hasMap =
+    hasPlaces && (!calendar || (await get(`${path}/products`, signal)).products.some(({ seated }) => seated));
   const map = hasMap ? await seatMap(page, (seat) => picking?.pick(seat)) : null;
   /** @type {ReturnType<typeof blocking> | null} */
   const picking = may("events:manage") && map?.hall.size ? blocking(page, map) : null;
@@ -195,9 +198,13 @@ export async function open(page) {
       stats([
         ...(may("money:read") ? [{ label: t("overview.revenue"), value: revenue, icon: "money" }] : []),
         { label: t("places.sold"), value: number(seats.sold), icon: "ticket" },
-        { label: t("places.free"), value: number(seats.free), icon: "seat" },
-        { label: t("places.held"), value: number(seats.held), icon: "clock" },
-        { label: t("places.blocked"), value: number(seats.blocked), icon: "lock" },
+        ...(hasPlaces
+          ? [
+              { label: t("places.free"), value: number(seats.free), icon: "seat" },
+              { label: t("places.held"), value: number(seats.held), icon: "clock" },
+              { label: t("places.blocked"), value: number(seats.blocked), icon: "lock" },
+            ]
+          : []),
         { label: t("column.orders"), value: number(orders), icon: "receipt" },
       ]),
     );

@@ -13,6 +13,7 @@ import { bar, button, card, fill, h, link, mutedText, refill, select } from "../
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
 import { eventQuestions } from "../order/answers.js";
+import { isEvent } from "../sale-kinds.js";
 import { isSeasonType } from "../season/ticket.js";
 import { Cart, isPending, settle } from "../sell/cart.js";
 import { extras } from "../sell/extras.js";
@@ -320,7 +321,7 @@ export async function open(page) {
       isStaff && reserved.element,
     ),
     card(
-      t(products.isHall ? "sell.best" : "column.tickets"),
+      isEvent(page.event) ? t(products.isHall ? "sell.best" : "column.tickets") : page.event.name,
       choice,
       added,
       errorBox,

@@ -39,7 +39,7 @@ async function otherEvents({ event, signal }) {
         other.event_id !== event.event_id && other.state === "opened" && !isOver(other) && !closed.has(other.event_id),
     )
     .filter((other) => other.organiser === event.organiser && other.test_mode === event.test_mode)
-    .filter((other) => other.starts_at || !event.starts_at)
+    .filter((other) => other.sale_kind === event.sale_kind && (other.starts_at || !event.starts_at))
     .sort(
       (a, b) =>
         Number(b.name === event.name) - Number(a.name === event.name) ||

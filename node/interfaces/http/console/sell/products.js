@@ -24,6 +24,19 @@ import { money, t, toLocalTime } from "../text.js";
  * @property {() => unknown} onchange The trip or the time slot has changed.
  */
 
+/** @type {Record<Api["ProductKind"], boolean>} Whether a product takes a place, of which there are only so many. */
+const IS_PLACE = {
+  seats: true,
+  admission: true,
+  timed_entry: true,
+  pass: true,
+  add_on: true,
+  tables: true,
+  trip: true,
+  membership: false,
+  gift_card: false,
+};
+
 /**
  * @param {string[]} stops
  * @param {Options} options
@@ -56,7 +69,7 @@ function describe({ product, category, left }, tariff) {
   const names = (/** @type {string[]} */ all) => ({ names: all.join(t("sell.comma")) });
   const facts = [
     price != null && money(price, tariff),
-    left !== undefined && t("sell.available", { count: left }),
+    left !== undefined && (!product || IS_PLACE[product.kind]) && t("sell.available", { count: left }),
     product?.kind === "pass" && t("sell.includes", names(product.includes)),
     product?.kind === "add_on" &&
       (product.requires.length ? t("sell.requires", names(product.requires)) : t("sell.add_on")),
@@ -77,7 +90,8 @@ export async function loadProducts(page, eventId, tariff, options) {
   const timed = all.filter(({ slots }) => slots > 0);
   const trip = listing.stops.length && !allowed ? tripChoice(listing.stops, options) : null;
   const hasSeats = !allowed && all.some(({ seated }) => seated);
-  const isHall = !allowed && !timed.length && !trip && (hasSeats || all.length < 2);
+  const hasPlaces = all.every(({ kind }) => IS_PLACE[kind]);
+  const isHall = hasPlaces && !allowed && !timed.length && !trip && (hasSeats || all.length < 2);
   const [map, picker] = await Promise.all([
     isHall || (hasSeats && options.wantsMap) ? seatMap(page, options.onseat) : null,
     timed.some(({ kind }) => !allowed || kind === "add_on") ? slotPicker(eventId, changeSlot) : null,

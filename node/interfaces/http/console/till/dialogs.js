@@ -41,7 +41,7 @@ export const differenceBadge = (difference, unit) =>
  */
 async function kindsOfMoney(page) {
   if (page.event) return [{ ...(await get(`${page.path}/tariff`)), test_mode: page.event.test_mode }];
-  const { events } = await get("/v1/catalogue");
+  const { events } = await get("/v1/catalogue?all_sale_kinds=true");
   return events.flatMap(({ prices, test_mode }) => (prices ? [{ ...prices, test_mode }] : []));
 }
 

@@ -23,7 +23,8 @@ impl Catalogue {
         };
         let live = Catalogue::search(cx, api::SearchEventsRequest { only_live: true, ..listed.clone() }).await?;
         // This search covers past events too, so it is made only while nothing is listed.
-        let any_live = api::SearchEventsRequest { only_live: true, page_size: 1, ..Default::default() };
+        let any_live =
+            api::SearchEventsRequest { only_live: true, all_sale_kinds: true, page_size: 1, ..Default::default() };
         if live.overview.total > 0 || find(cx, any_live).await?.total > 0 {
             return Ok(live);
         }

@@ -1,4 +1,4 @@
-//! The home page: what is popular, what goes on sale soon, and what is on next.
+//! The home page: what is popular, what goes on sale soon, what is on next, and what is sold besides events.
 
 use super::catalogue::{Catalogue, find, search_url};
 use super::{cards, shortcuts};
@@ -6,6 +6,7 @@ use crate::prelude::*;
 
 const CAROUSEL_SIZE: usize = 4;
 const NEXT_MAX: usize = 12;
+const OTHER_KINDS: [api::SaleKind; 2] = [api::SaleKind::Membership, api::SaleKind::GiftCards];
 
 pub async fn page(cx: Context) -> Reply {
     let Catalogue { overview, all } = Catalogue::load(&cx).await?;
@@ -16,6 +17,8 @@ pub async fn page(cx: Context) -> Reply {
     };
     let hot = find(&cx, ordered(api::EventOrder::Hot)).await?;
     let soon = find(&cx, ordered(api::EventOrder::Upcoming)).await?;
+    let others = api::SearchEventsRequest { sale_kinds: OTHER_KINDS.map(i32::from).into(), ..all.clone() };
+    let others = find(&cx, others).await?;
     let mut hot: Vec<_> = hot.events.iter().filter(|event| event.popularity > 0).collect();
     hot.sort_by_key(|event| event.sold_out);
     hot.truncate(CAROUSEL_SIZE);
@@ -47,6 +50,12 @@ pub async fn page(cx: Context) -> Reply {
                 @if overview.total as usize > next.len() {
                     div.row.center { a.button href=(cx.url("/search")) { (cx.t("browse.all_events")) } }
                 }
+            }
+        }
+        @if !others.events.is_empty() {
+            section.stack {
+                h2 { (cx.t("browse.home.others")) }
+                (cards::grid(&cx, &others.events))
             }
         }
     };

@@ -133,6 +133,7 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
         let request = api::SearchEventsRequest {
             only_current: true,
             only_live: true,
+            all_sale_kinds: true,
             page_size: 1000,
             page_token,
             ..Default::default()

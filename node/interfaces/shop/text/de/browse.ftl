@@ -15,6 +15,7 @@ shop-browse-home-shortcuts = Schnellsuche
 shop-browse-home-hot = Gerade beliebt
 shop-browse-home-soon = Bald im Vorverkauf
 shop-browse-home-next = Programm
+shop-browse-home-others = Mitgliedschaften und Geschenkkarten
 shop-browse-home-empty = Derzeit gibt es keine Veranstaltungen
 shop-browse-home-empty_hint = Neue Veranstaltungen erscheinen hier, sobald sie angekündigt werden.
 shop-browse-search-title = Veranstaltungen finden

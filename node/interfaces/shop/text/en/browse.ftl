@@ -13,6 +13,7 @@ shop-browse-home-shortcuts = Quick searches
 shop-browse-home-hot = Popular now
 shop-browse-home-soon = On sale soon
 shop-browse-home-next = What’s on
+shop-browse-home-others = Memberships and gift cards
 shop-browse-home-empty = There are no events at the moment
 shop-browse-home-empty_hint = New events appear here as soon as they are announced.
 shop-browse-search-title = Find events

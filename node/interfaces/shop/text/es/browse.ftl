@@ -15,6 +15,7 @@ shop-browse-home-shortcuts = Búsquedas rápidas
 shop-browse-home-hot = Lo más popular
 shop-browse-home-soon = Pronto a la venta
 shop-browse-home-next = En cartel
+shop-browse-home-others = Membresías y tarjetas regalo
 shop-browse-home-empty = Por ahora no hay eventos
 shop-browse-home-empty_hint = Los nuevos eventos aparecerán aquí en cuanto se anuncien.
 shop-browse-search-title = Buscar eventos

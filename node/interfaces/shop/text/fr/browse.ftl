@@ -15,6 +15,7 @@ shop-browse-home-shortcuts = Recherches rapides
 shop-browse-home-hot = Les plus demandés
 shop-browse-home-soon = Bientôt en vente
 shop-browse-home-next = À l’affiche
+shop-browse-home-others = Adhésions et cartes cadeaux
 shop-browse-home-empty = Il n’y a aucun événement pour le moment
 shop-browse-home-empty_hint = Les nouveaux événements apparaissent ici dès leur annonce.
 shop-browse-search-title = Rechercher un événement

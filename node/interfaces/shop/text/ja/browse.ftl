@@ -11,6 +11,7 @@ shop-browse-home-shortcuts = かんたん検索
 shop-browse-home-hot = 人気のイベント
 shop-browse-home-soon = まもなく発売
 shop-browse-home-next = 開催予定
+shop-browse-home-others = 会員・ギフトカード
 shop-browse-home-empty = 現在、イベントはありません
 shop-browse-home-empty_hint = 新しいイベントは、発表され次第ここに掲載します。
 shop-browse-search-title = イベント検索

@@ -9,6 +9,7 @@ shop-browse-home-shortcuts = 快捷搜索
 shop-browse-home-hot = 正在热卖
 shop-browse-home-soon = 即将开售
 shop-browse-home-next = 近期活动
+shop-browse-home-others = 会员与礼品卡
 shop-browse-home-empty = 暂无活动
 shop-browse-home-empty_hint = 新活动公布后会显示在这里。
 shop-browse-search-title = 查找活动

@@ -11,6 +11,7 @@ use serde::Deserialize;
 use super::{parse_time, require_text, validate_text};
 use crate::listing::{DraftAccess, Listing, Medium, Text};
 use crate::problem::{Problem, Reason, invalid};
+use crate::sale_kind::{self, SaleKindName};
 use crate::time_zone::Zone;
 
 /// The limit exists because every node keeps all listings in its cluster map.
@@ -37,6 +38,10 @@ pub struct CatalogueQuery {
     price_most: Option<String>,
     /// Only the performances of the series with this ID.
     series: u64,
+    /// Only sales of this kind. Without it, only events match, except in a search by `q`.
+    sale_kind: Option<SaleKindName>,
+    /// Matches sales of every kind.
+    all_sale_kinds: bool,
     order: CatalogueOrder,
     page: String,
     /// Events per page, up to 1,000. 0 selects the default of 100.
@@ -77,6 +82,8 @@ impl CatalogueQuery {
             price_most: amount("price_most", &self.price_most)?,
             words: self.q,
             series_id: self.series,
+            sale_kinds: Vec::from_iter(self.sale_kind.map(|kind| i32::from(sale_kind::to_proto(kind.into())))),
+            all_sale_kinds: self.all_sale_kinds,
             kind: self.kind,
             place: self.place,
             currency: self.currency,

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::SeatCounts;
 use crate::listing::Listing;
+use crate::sale_kind::{self, SaleKindName};
 use crate::text::time_text;
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -25,6 +26,7 @@ pub struct CataloguePage {
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CatalogueEvent {
     pub event_id: u64,
+    pub sale_kind: SaleKindName,
     pub name: String,
     pub venue: String,
     pub organiser: String,
@@ -110,6 +112,7 @@ impl From<pb::Event> for CatalogueEvent {
                 pb::EventPhase::Closed => "closed",
             },
             event_id: event.event_id,
+            sale_kind: sale_kind::from_proto(event.sale_kind()).into(),
             name: event.name,
             venue: event.venue,
             organiser: event.organiser,

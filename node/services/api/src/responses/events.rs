@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::Place;
 use super::moves::Moving;
 use crate::requests::Rules;
+use crate::sale_kind::SaleKindName;
 
 fn is_zero(count: &u32) -> bool {
     *count == 0
@@ -16,6 +17,8 @@ fn is_zero(count: &u32) -> bool {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventEntry {
     pub event_id: u64,
+    #[serde(default)]
+    pub sale_kind: SaleKindName,
     pub name: String,
     pub venue: String,
     pub organiser: String,

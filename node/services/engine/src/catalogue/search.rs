@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use jiff::civil::Date;
+use onsale_api::sale_kind;
 use onsale_core::ids::SaleId;
+use onsale_core::product::SaleKind;
 use onsale_map::{Map, SaleState};
-use onsale_proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
+use onsale_proto::channel::v1::{self as pb, EventOrder, EventPhase, SearchEventsRequest};
 use onsale_units::{Message, text};
 
 use super::Hit;
@@ -42,6 +44,8 @@ pub struct Search {
     event_ids: BTreeSet<SaleId>,
     organiser: Option<text::Names>,
     only_live: bool,
+    /// `None` matches every kind.
+    sale_kinds: Option<Vec<SaleKind>>,
     /// Set if events that are over by this time are left out.
     current_ms: Option<i64>,
     days: Option<RangeInclusive<Date>>,
@@ -73,6 +77,8 @@ impl Search {
             first_day,
             last_day,
             organiser,
+            sale_kinds,
+            all_sale_kinds,
             // The caller decides which events are visible.
             include_test_events: _,
             one_per_series: _,
@@ -94,6 +100,18 @@ impl Search {
                 return Err(InvalidField(field, onsale_units::message!("input.bytes", max)));
             }
         }
+        let mut kinds = Vec::new();
+        for number in sale_kinds {
+            let kind = pb::SaleKind::try_from(*number).map(sale_kind::from_proto);
+            let kind = kind.map_err(|_| InvalidField("sale_kinds", "has an unknown kind".into()))?;
+            if !kinds.contains(&kind) {
+                kinds.push(kind);
+            }
+        }
+        // A list has only events, but a search by name or ID finds a sale of any kind.
+        if kinds.is_empty() && words.trim().is_empty() && event_ids.is_empty() {
+            kinds.push(SaleKind::Event);
+        }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
             return Err(InvalidField("currency", "is required when filtering by price".into()));
@@ -106,6 +124,7 @@ impl Search {
             event_ids: event_ids.iter().copied().map(SaleId).collect(),
             organiser: (!organiser.trim().is_empty()).then(|| text::Names::new([organiser])),
             only_live: *only_live,
+            sale_kinds: (!*all_sale_kinds && !kinds.is_empty()).then_some(kinds),
             current_ms: only_current.then_some(now_ms as i64),
             days: (first_day.or(last_day)).map(|_| first_day.unwrap_or(Date::MIN)..=last_day.unwrap_or(Date::MAX)),
             ranking: None,
@@ -165,6 +184,7 @@ impl Search {
         let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
         let starts = |range: &RangeInclusive<i64>| entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms);
         has_name(self.kind.as_ref(), kind)
+            && self.sale_kinds.as_ref().is_none_or(|kinds| kinds.contains(&entry.kind))
             && self.starts_ms.as_ref().is_none_or(starts)
             && (self.series_id == 0 || entry.series_id == Some(self.series_id))
             && (self.event_ids.is_empty() || self.event_ids.contains(&entry.sale))
@@ -319,6 +339,7 @@ mod tests {
     fn sample_events() -> Vec<(EventEntry, Option<SaleSummary>)> {
         let event = |id, name: &str, (kind, city, title): (&str, &str, &str), starts_at_ms| EventEntry {
             sale: SaleId(id),
+            kind: SaleKind::Event,
             name: name.into(),
             venue: "Große Halle".into(),
             organiser: String::new(),

@@ -231,9 +231,11 @@ impl Router for ClusterRouter {
 }
 
 pub(crate) fn entry(map: &Map, entry: &SaleEntry) -> EventEntry {
-    let SaleEntry { sale_id, group: _, name, venue, organiser, starts_at_ms, test_mode, state: _, details } = entry;
+    let SaleEntry { sale_id, group: _, name, venue, organiser, starts_at_ms, test_mode, state: _, kind: _, details } =
+        entry;
     EventEntry {
         sale: SaleId(*sale_id),
+        kind: onsale_api::sale_kind::listed(entry),
         name: name.clone(),
         venue: venue.clone(),
         organiser: organiser.clone(),

@@ -439,6 +439,7 @@ pub(crate) fn source_in(group: u32, backup: &[GroupBackup]) -> anyhow::Result<So
         details: Default::default(),
         test_mode: false,
         state: SaleState::Opened,
+        kind: Default::default(),
     };
     let (log, proof) = source::assemble(&event, (0..=backup.len() as u32).collect(), |group| {
         let (snapshot, items) = backup[group as usize - 1].clone();

@@ -12,7 +12,7 @@ use crate::responses::{self, Applied};
 use crate::revision::EventLayout;
 
 operations! {
-    /// Lists all events by ID, or one page of them.
+    /// Lists all events by ID, or one page of them. Memberships and gift cards are among them: see `sale_kind`.
     ListEvents: GET "/v1/events" {
         policy: needs(ReadEvents).organiser_scoped().or_agent(),
         query: ListQuery,

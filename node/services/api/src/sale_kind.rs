@@ -1,0 +1,72 @@
+//! A sale's kind in the HTTP API, the partners' protocol and the cluster map.
+
+use onsale_core::product::SaleKind;
+use onsale_log::v1 as log;
+use onsale_map::SaleEntry;
+use onsale_proto::channel::v1 as pb;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What is sold under an event ID. Only an `event` has tickets and a capacity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "SaleKind")]
+pub enum SaleKindName {
+    #[default]
+    Event,
+    Membership,
+    GiftCards,
+}
+
+impl From<SaleKind> for SaleKindName {
+    fn from(kind: SaleKind) -> SaleKindName {
+        match kind {
+            SaleKind::Event => SaleKindName::Event,
+            SaleKind::Membership => SaleKindName::Membership,
+            SaleKind::GiftCards => SaleKindName::GiftCards,
+        }
+    }
+}
+
+impl From<SaleKindName> for SaleKind {
+    fn from(name: SaleKindName) -> SaleKind {
+        match name {
+            SaleKindName::Event => SaleKind::Event,
+            SaleKindName::Membership => SaleKind::Membership,
+            SaleKindName::GiftCards => SaleKind::GiftCards,
+        }
+    }
+}
+
+/// Returns the kind under which the cluster map lists a sale.
+pub fn listed(entry: &SaleEntry) -> SaleKind {
+    match entry.kind {
+        log::SaleKind::Unspecified => SaleKind::Event,
+        log::SaleKind::Membership => SaleKind::Membership,
+        log::SaleKind::GiftCards => SaleKind::GiftCards,
+    }
+}
+
+pub fn to_log(kind: SaleKind) -> log::SaleKind {
+    match kind {
+        SaleKind::Event => log::SaleKind::Unspecified,
+        SaleKind::Membership => log::SaleKind::Membership,
+        SaleKind::GiftCards => log::SaleKind::GiftCards,
+    }
+}
+
+pub fn to_proto(kind: SaleKind) -> pb::SaleKind {
+    match kind {
+        SaleKind::Event => pb::SaleKind::Event,
+        SaleKind::Membership => pb::SaleKind::Membership,
+        SaleKind::GiftCards => pb::SaleKind::GiftCards,
+    }
+}
+
+pub fn from_proto(kind: pb::SaleKind) -> SaleKind {
+    match kind {
+        pb::SaleKind::Unspecified | pb::SaleKind::Event => SaleKind::Event,
+        pb::SaleKind::Membership => SaleKind::Membership,
+        pb::SaleKind::GiftCards => SaleKind::GiftCards,
+    }
+}

@@ -1,0 +1,50 @@
+//! Memberships and gift cards are sold like events, but no list or count takes them for one.
+
+use onsale_proto::channel::v1 as pb;
+use serde_json::json;
+
+use crate::admin::gift_cards::add_seller;
+use crate::admin::matrix::fixture::{OPERA, TestNode};
+use crate::admin::members::{TERMS, add_undated, join};
+
+#[test]
+fn only_events_are_listed_and_counted() {
+    let node = &TestNode::start();
+    let (event, cards) = (node.add_event(OPERA), add_seller(node));
+    let plan = add_undated(node, "membership-plan", TERMS);
+    let listed = |query: &str| {
+        let page = node.get(&format!("/v1/catalogue{query}"));
+        let ids = page["events"].as_array().unwrap().iter().map(|it| it["event_id"].as_u64().unwrap());
+        let ids = Vec::from_iter(ids);
+        [event, cards, plan].map(|id| ids.contains(&id))
+    };
+    assert_eq!(listed(""), [true, false, false]);
+    assert_eq!(listed("?sale_kind=gift_cards"), [false, true, false]);
+    assert_eq!(listed("?q=Friends"), [false, true, true]);
+    assert_eq!(listed("?all_sale_kinds=true"), [true; 3]);
+    assert_eq!(node.get(&format!("/v1/events/{event}"))["sale_kind"], "event");
+
+    for (id, name, product, kind) in [
+        (cards, "gift_cards", "gift_card", pb::SaleKind::GiftCards),
+        (plan, "membership", "membership", pb::SaleKind::Membership),
+    ] {
+        let path = format!("/v1/events/{id}");
+        assert_eq!(node.get(&path)["sale_kind"], name);
+        assert_eq!(node.get(&format!("{path}/products"))["products"][0]["kind"], product);
+        let request = pb::SearchEventsRequest { event_ids: vec![id], ..Default::default() };
+        let found: pb::SearchEventsResponse = node.shop_rpc("search_events", request).unwrap();
+        assert_eq!(found.events[0].sale_kind(), kind);
+
+        let moved = node.call("POST", &format!("{path}/plan/moves"), r#"{"preview": true}"#).json();
+        assert_eq!(moved["status"], 409, "{moved}");
+
+        join(node, id);
+        let report = node.get(&format!("/v1/reports/accounting?events={id}&test_mode=true"));
+        let columns = report["columns"].as_array().unwrap();
+        let cell = |name: &str| &report["rows"][0][columns.iter().position(|it| it["name"] == name).unwrap()];
+        assert_eq!([cell("tickets"), cell("gross")], [&json!(0), &json!("50.00")]);
+    }
+
+    let as_plan = node.call("PUT", &format!("/v1/events/{}/membership-plan", add_seller(node)), TERMS).json();
+    assert_eq!(as_plan["status"], 409, "gift cards cannot become a membership");
+}
