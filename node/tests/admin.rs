@@ -70,6 +70,7 @@ mod team;
 mod terms;
 mod till;
 mod top;
+mod trips;
 mod upgrade;
 
 use std::sync::LazyLock;

@@ -6,7 +6,7 @@
 //! A [`Supply`] is a pool of equivalent places in one section and price category. An *all-in* price includes fees and
 //! taxes. A *batch* is a number of tickets that goes on sale at a set time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_core::ids::ChannelId;
@@ -35,6 +35,8 @@ pub struct Offer {
     stock: Vec<RuleStock>,
     /// The lowest and highest fares of a train line, or (1, 1) for other events.
     fares: (u16, u16),
+    /// The sections to which those fares apply, with or without seat numbers.
+    legs: BTreeSet<u16>,
     /// The time at which the prices apply.
     at_ms: u64,
     closes_ms: u64,
@@ -91,7 +93,7 @@ impl Offer {
         let later = sections.iter().filter(|it| it.later > 0);
         let quota_left = sale.channel_limits(channel).quota_left;
         let train_line = sale.inventory().line.iter();
-        let fares = train_line.flat_map(|line| line.fares.iter().flatten().copied());
+        let fares = train_line.clone().flat_map(|line| line.fares.iter().flatten().copied());
         let mut offer = Offer {
             tickets: tickets.saturating_sub(kept_for_renewals).min(quota_left),
             later: quota_left.min(later.clone().map(|it| it.later).sum()),
@@ -102,6 +104,7 @@ impl Offer {
             prices: sale.price_list().map(|(_, prices)| prices),
             stock: sale.rule_stock(),
             fares: (fares.clone().min().unwrap_or(1), fares.max().unwrap_or(1)),
+            legs: train_line.flat_map(|line| line.coaches.iter().flatten().copied()).collect(),
             at_ms: match phase {
                 Phase::Announced | Phase::Open | Phase::Paused => now_ms,
                 // A finished event's summary must not change, or the archive would keep reloading it.
@@ -170,6 +173,22 @@ impl Offer {
         of_add_ons.map(|places| places[0].category).collect()
     }
 
+    /// Returns the lowest and the highest multiple of the list price that a place costs.
+    fn fares_of(&self, place: &Supply) -> (u16, u16) {
+        if self.legs.contains(&place.section) { self.fares } else { (1, 1) }
+    }
+
+    /// Works like `fares_of` for all places of a category.
+    pub(crate) fn fares_in(&self, category: u16) -> (u16, u16) {
+        if self.legs.is_empty() {
+            return (1, 1);
+        }
+        let fares = self.supply.iter().filter(|place| place.category == category).map(|place| self.fares_of(place));
+        fares
+            .reduce(|(low, high), (next_low, next_high)| (low.min(next_low), high.max(next_high)))
+            .unwrap_or(self.fares)
+    }
+
     /// Returns the lowest all-in price of a category's first type, and the highest of any type.
     pub fn range(&self) -> Option<(i64, i64)> {
         // Prefer available ordinary places, then any available ones, and use all if the event is sold out.
@@ -235,12 +254,11 @@ impl Offer {
         // Sections that match the same price rules cost the same, so totals are cached by a bit mask of those rules.
         let mut cache = BTreeMap::new();
         let mut totals = Vec::with_capacity(places.len());
-        let (fare_min, fare_max) = self.fares;
         for place in places {
             let rules = list.terms.rules().iter().fold(0_u64, |rules, rule| {
                 (rules << 1) | u64::from(rule.sections.binary_search(&place.section).is_ok())
             });
-            let fare = if place.is_seated { fare_min } else { 1 };
+            let (fare, _) = self.fares_of(place);
             let single = SingleTicket { kind, place, fare };
             let total = cache
                 .entry((rules, place.is_add_on, fare))
@@ -264,7 +282,8 @@ impl Offer {
         let (cheapest, total) = *totals.iter().min_by_key(|(_, total)| *total)?;
         let (mut priciest, mut total_most) = *totals.iter().max_by_key(|(_, total)| *total)?;
         // The totals above use a train line's lowest fare, but the upper bound needs its highest.
-        if priciest.place.is_seated && priciest.fare != fare_max {
+        let (_, fare_max) = self.fares_of(priciest.place);
+        if priciest.fare != fare_max {
             priciest.fare = fare_max;
             total_most = self.total(priciest, self.at_ms, &self.stock)?;
         }

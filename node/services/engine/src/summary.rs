@@ -157,17 +157,17 @@ fn list_prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<(i64, i64)> {
     let add_ons = offer.add_on_categories();
     let rows = (0..=u16::MAX).zip(&list.prices);
     let rows = rows.filter(|(category, _)| !add_ons.contains(category));
-    let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
-    let offered = offered.filter(|(kind, _)| {
-        // An `until_ms` of 0 means that it never expires.
-        kind.audience == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
+    let ranges = rows.filter_map(|(category, row)| {
+        let offered = list.types.iter().zip(row).filter(|(kind, _)| {
+            // An `until_ms` of 0 means that it never expires.
+            kind.audience == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
+        });
+        let prices = offered.filter_map(|(_, price)| *price);
+        // On a transport line, the price is multiplied by the fare between the trip's stops.
+        let (fare_min, fare_max) = offer.fares_in(category);
+        Some((prices.clone().min()?.saturating_mul(fare_min.into()), prices.max()?.saturating_mul(fare_max.into())))
     });
-    let prices = offered.filter_map(|(_, price)| *price);
-    // On a transport line, the price is multiplied by the fare between the trip's stops.
-    let line = sale.inventory().line.iter();
-    let fares = line.flat_map(|line| line.fares.iter().flatten().copied().map(i64::from));
-    let (low, high) = (prices.clone().min()?, prices.max()?);
-    Some((low.saturating_mul(fares.clone().min().unwrap_or(1)), high.saturating_mul(fares.max().unwrap_or(1))))
+    ranges.reduce(|(low, high), (next_low, next_high)| (low.min(next_low), high.max(next_high)))
 }
 
 /// Counts by binary search, since orders are sorted by log time.
