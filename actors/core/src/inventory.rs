@@ -54,8 +54,20 @@ pub struct Line {
     pub coaches: Vec<Vec<u16>>,
     /// The multiple of the list price that a trip costs, indexed as `fares[first_stop][legs - 1]`.
     pub fares: Vec<Vec<u16>>,
-    /// For each stop, the minutes after the event's start. Empty without a timetable.
+    /// For each stop, the minutes that really pass from the event's start, so they differ on the nights when the clocks
+    /// change. Empty without a timetable.
     pub minutes: Vec<u32>,
+    /// The stops that are not in the event's time zone, in order, each with the name of its own. No decision uses them.
+    pub zones: Vec<(u16, String)>,
+}
+
+/// When a vehicle calls at a stop.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StopTime {
+    /// Unix milliseconds.
+    pub at_ms: u64,
+    /// The time zone in which to show it, such as `Europe/Helsinki`. `None` is the event's.
+    pub zone: Option<String>,
 }
 
 /// A part of a line, by the numbers of its stops. `from` is before `to`.
@@ -97,7 +109,7 @@ pub struct CorporateChannel {
 stored!(Inventory: passes additions tables line slots batches corporate);
 stored!(Pass: section includes);
 stored!(AddOn: section with);
-stored!(Line: stops coaches fares; added 41: minutes);
+stored!(Line: stops [891: 1 zones] coaches fares; added 41: minutes);
 stored!(Slot: section starts_ms sold_until_ms);
 stored!(Batch: sections channels from_ms until_ms up_to);
 stored!(CorporateChannel: channel hold_ms tickets_max);
@@ -113,6 +125,15 @@ impl Inventory {
             && self.batches.iter().all(|batch| is_set(&batch.sections))
             && self.corporate.iter().all(|terms| terms.hold_ms > 0 && terms.tickets_max > 0)
             && self.line.as_ref().is_none_or(Line::is_valid)
+    }
+
+    /// Returns whether both inventories are equal, except for the times of a line's stops.
+    pub fn differs_only_in_stop_times(&self, other: &Inventory) -> bool {
+        let mut retimed = self.clone();
+        if let Some((line, other)) = retimed.line.as_mut().zip(other.line.as_ref()) {
+            line.minutes.clone_from(&other.minutes);
+        }
+        retimed == *other
     }
 
     /// Returns whether both inventories group places into tickets in the same way.
@@ -139,6 +160,13 @@ impl Line {
             // The fares form a triangle: each stop has one for every later stop.
             && self.fares.iter().map(Vec::len).eq((1..=legs).rev())
             && (self.minutes.is_empty() || self.minutes.len() == self.stops.len())
+            && self.zones.is_sorted_by(|(a, _), (b, _)| a < b)
+            && self.zones.iter().all(|(stop, zone)| (1..=legs).contains(&usize::from(*stop)) && zone.len() <= ID_MAX)
+    }
+
+    /// Returns the name of a stop's own time zone.
+    pub fn zone(&self, stop: u16) -> Option<&str> {
+        self.zones.iter().find(|(at, _)| *at == stop).map(|(_, zone)| zone.as_str())
     }
 
     /// Finds a trip by the names of its stops, in any case and with any punctuation.

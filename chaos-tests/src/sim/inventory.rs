@@ -54,6 +54,7 @@ pub fn policy(plan: &Plan) -> Policy {
         coaches: vec![sections(LEGS)],
         fares: (1..=LEGS.len()).rev().map(|legs| vec![1; legs]).collect(),
         minutes: Vec::new(),
+        zones: Vec::new(),
     };
     Policy {
         inventory: Inventory { passes: passes.into(), slots: slots.into(), line: Some(line), ..Inventory::default() },

@@ -1,10 +1,11 @@
 //! Transport lines: their advertised fares, the local times of their stops, and the way back.
 
+use onsale_api::time_zone::Zone;
 use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::client::until;
-use super::matrix::fixture::TestNode;
+use super::matrix::fixture::{TestNode, best_hold};
 
 /// Opens a ferry without seat numbers, whose list price is 2.50. `line` adds to its stops, fares and deck.
 fn ferry(node: &TestNode, stops: [&str; 3], starts_at: &str, mut line: Value) -> u64 {
@@ -30,6 +31,7 @@ fn line_has_real_fares_and_local_times() {
     // Without a provider, a test event gets the built-in sandbox.
     let node = TestNode::start_with(|config| config.payment.providers.clear());
     only_real_fares_are_advertised(&node);
+    stops_keep_their_times_when_the_clocks_change(&node);
 }
 
 fn only_real_fares_are_advertised(node: &TestNode) {
@@ -41,4 +43,49 @@ fn only_real_fares_are_advertised(node: &TestNode) {
     assert_eq!([range.least, range.most, range.all_in_least, range.all_in_most], [500, 2_000, 1_000, 2_000]);
     let prices = response.offer.unwrap().categories.into_iter().flat_map(|category| category.prices);
     assert_eq!(Vec::from_iter(prices.map(|price| (price.total, price.total_most))), [(1_000, 2_000), (500, 1_000)]);
+}
+
+fn night() -> Value {
+    json!({ "times": ["22:00", "05:00", "09:00"], "time_zones": ["", "", "Europe/Helsinki"] })
+}
+
+fn local(stop: &pb::StopTime) -> String {
+    let zone = if stop.time_zone.is_empty() { "Europe/Berlin" } else { stop.time_zone.as_str() };
+    Zone::find(zone).unwrap().format_time(stop.at_ms as i64)
+}
+
+/// Returns the local times of the stops, and the minutes that the whole trip takes.
+fn timetable(node: &TestNode, event_id: u64) -> (Vec<String>, u32) {
+    let request = pb::GetInventoryRequest { event_id, ..Default::default() };
+    let line: pb::GetInventoryResponse =
+        until("the partner may sell", || node.shop_rpc("get_inventory", request.clone()).ok());
+    (line.stop_times.iter().map(local).collect(), line.stop_minutes[2])
+}
+
+fn stops_keep_their_times_when_the_clocks_change(node: &TestNode) {
+    // The clocks change on 28 March and 31 October 2083.
+    let expected = |evening: &str, morning: &str, minutes: u32| {
+        let times = [(evening, "22:00"), (morning, "05:00"), (morning, "09:00")];
+        (Vec::from(times.map(|(day, time)| format!("2083-{day} {time}"))), minutes)
+    };
+    let event_id = ferry(node, OUTWARD, "2083-03-27T22:00:00+01:00", night());
+    let path = format!("/v1/events/{event_id}");
+    assert_eq!(timetable(node, event_id), expected("03-27", "03-28", 540));
+
+    let copied = node.post(&format!("{path}/copy"), r#"{"starts_at": "2083-04-03T22:00:00+02:00"}"#);
+    let copy = copied["event_id"].as_u64().unwrap();
+    node.admit_all(copy);
+    assert_eq!(timetable(node, copy), expected("04-03", "04-04", 600));
+
+    // Visby's leg is the deck's second section.
+    let mut hold = best_hold(event_id, 1);
+    hold.trip = Some(pb::Trip { from_stop: "Visby".into(), to_stop: "Turku".into() });
+    hold.lines[0].line = Some(pb::hold_line::Line::GeneralAdmission(pb::GeneralAdmission { section: 1, quantity: 1 }));
+    let order_id = node.order(hold);
+    node.call_ok("PATCH", &path, r#"{"starts_at": "2083-10-30T22:00:00+02:00"}"#);
+    assert_eq!(timetable(node, event_id), expected("10-30", "10-31", 660));
+    let request = pb::GetTicketsRequest { event_id, order_id, ..Default::default() };
+    let response: pb::GetTicketsResponse = node.shop_rpc("get_tickets", request).unwrap();
+    let ends = [&response.tickets[0].departure, &response.tickets[0].arrival];
+    assert_eq!(ends.map(|it| local(it.as_ref().unwrap())), ["2083-10-31 05:00", "2083-10-31 09:00"]);
 }

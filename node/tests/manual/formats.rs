@@ -45,6 +45,7 @@ fn policy_reference_has_every_key() {
         partners: (1..).map(PartnerId).zip(names("Kiosk,City Radio")).collect(),
         destinations: names("email,accounting"),
         starts_at_ms: 3_567_225_600_000,
+        time_zone: "Europe/Berlin".into(),
         defaults: Default::default(),
     };
     let pages =

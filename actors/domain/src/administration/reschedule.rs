@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_core::change::Change;
+use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
 use super::set_policy::VERSIONS_MAX;
@@ -20,7 +21,10 @@ impl Sale {
         }
         self.extensions.protocol.check_capacity()?;
         if let Some(policy) = &new.policy {
-            if !policy.is_sound() || policy.inventory != self.policy().inventory {
+            let current = &self.policy().inventory;
+            let keeps_inventory = policy.inventory == *current
+                || self.has(Feature::LocalStopTimes) && policy.inventory.differs_only_in_stop_times(current);
+            if !policy.is_sound() || !keeps_inventory {
                 return Err(Rejection::RulesInvalid);
             }
             check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)?;

@@ -4,6 +4,7 @@ use onsale_core::check_in::TicketClass;
 use onsale_core::hold::Hold;
 use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::inventory::StopTime;
 use onsale_core::order::OrderState;
 use onsale_core::outcome::SeatRuns;
 use onsale_core::seating::SoldSeats;
@@ -44,6 +45,17 @@ impl Sale {
 
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
         self.order_book().is_paid(order)
+    }
+
+    /// Returns when the vehicle calls at a stop, and in which time zone. Every time of a trip comes from here. It is
+    /// `None` without a timetable or a date.
+    pub fn stop_time(&self, stop: u16) -> Option<StopTime> {
+        self.calendar().stop_time(stop)
+    }
+
+    /// Returns the `stop_time` of the stop where the leg of a section begins.
+    pub fn departure(&self, section: u16) -> Option<StopTime> {
+        self.calendar().departure(section)
     }
 
     pub fn departs_ms(&self, section: u16) -> Option<u64> {
@@ -114,12 +126,22 @@ impl Seats<'_> {
 }
 
 impl Calendar<'_> {
-    /// Returns when the leg of a section departs, if its line has a timetable.
-    pub(crate) fn departs_ms(self, section: u16) -> Option<u64> {
+    fn stop_time(self, stop: u16) -> Option<StopTime> {
+        let line = self.policy.inventory().line.as_ref()?;
+        let after_ms = u64::from(*line.minutes.get(usize::from(stop))?).saturating_mul(60_000);
+        let at_ms = self.event_starts_ms()?.saturating_add(after_ms);
+        Some(StopTime { at_ms, zone: line.zone(stop).map(str::to_owned) })
+    }
+
+    fn departure(self, section: u16) -> Option<StopTime> {
         let line = self.policy.inventory().line.as_ref()?;
         let leg = line.coaches.iter().find_map(|legs| legs.iter().position(|it| *it == section))?;
-        let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
-        Some(self.event_starts_ms()?.saturating_add(after_ms))
+        self.stop_time(u16::try_from(leg).ok()?)
+    }
+
+    /// Returns when the leg of a section departs, if its line has a timetable.
+    pub(crate) fn departs_ms(self, section: u16) -> Option<u64> {
+        self.departure(section).map(|it| it.at_ms)
     }
 }
 

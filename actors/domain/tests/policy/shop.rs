@@ -55,6 +55,7 @@ pub fn context() -> PolicyContext {
         partners: vec![(PARTNER, "Shop".into()), (PartnerId(2), "Radio".into())],
         destinations: names("mail"),
         starts_at_ms: START_MS,
+        time_zone: String::new(),
         defaults: Default::default(),
     }
 }

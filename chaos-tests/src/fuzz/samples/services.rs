@@ -52,6 +52,7 @@ pub fn policy(text: &str) -> Result<Policy, onsale_prices::ParseErrors> {
         partners: vec![(PartnerId(1), "Shop".into())],
         destinations: vec!["shop".into()],
         starts_at_ms: START_MS + 86_400_000,
+        time_zone: String::new(),
         defaults: Default::default(),
     };
     onsale_prices::policy::read(text, &context, &[], onsale_api::timestamp::parse).map(|(policy, ..)| policy)

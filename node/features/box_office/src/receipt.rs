@@ -138,6 +138,7 @@ fn receipt_line(
                 _ => sale.product_of_type(section, type_id),
             };
             row.starts_at = product.starts_ms.map(time_text);
+            row.time_zone = sale.departure(section).and_then(|it| it.zone);
             let (_, until_ms) = product.validity();
             let starts_ms = product.starts_ms.unwrap_or(sale.section_starts_ms(section));
             row.valid_until = (until_ms > starts_ms + DAY_MS).then(|| time_text(until_ms));

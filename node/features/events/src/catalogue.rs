@@ -89,7 +89,14 @@ impl EventAdmin {
         }
         let is_unsafe = current != Some(DraftAccess::AnyLink) && DraftAccess::of(&put) == Some(DraftAccess::AnyLink);
         let choices = Vec::from_iter(is_unsafe.then_some("anybody with its ID may open the draft"));
-        self.node.choose_unsafely(&organiser, &choices, Box::pin(self.put_listing(put))).await
+        // The times of a line's stops depend on the zone, and only the leader can correct them.
+        let has_new_zone = !put.zone.is_empty() && put.zone != self.node.zone(event_id).name();
+        let guard = if has_new_zone { Some(self.lock_at_leader(event_id).await?) } else { None };
+        let listing = self.node.choose_unsafely(&organiser, &choices, Box::pin(self.put_listing(put))).await?;
+        if guard.is_some() {
+            self.sync_stop_times(event_id).await?;
+        }
+        Ok(listing)
     }
 
     pub(crate) async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {

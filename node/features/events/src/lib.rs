@@ -35,6 +35,7 @@ mod sellers;
 mod series;
 mod shared_codes;
 mod slots;
+mod stop_times;
 mod terms;
 mod test_mode;
 pub mod unsafe_terms;

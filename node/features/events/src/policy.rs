@@ -12,6 +12,7 @@ use onsale_api::operations::events::after_sale::{CancelEvent, GetPolicy, GetRetu
 use onsale_api::problem::Problem;
 use onsale_api::responses::{Applied, PolicyFile, Returns};
 use onsale_api::{policy_file, price_list, stored_policy, timestamp};
+use onsale_core::features::Feature;
 use onsale_core::ids::{IdempotencyKey, PartnerId, SaleId};
 use onsale_core::price::List;
 use onsale_delivery::dispatcher::mail_servers::STORED_SERVER;
@@ -230,6 +231,9 @@ impl EventAdmin {
         if options.opening_needs_prices || options.hides_given_codes {
             self.node.require_level(onsale_map::level::SAFE_DEFAULTS)?;
         }
+        if policy.inventory.line.as_ref().is_some_and(|line| !line.zones.is_empty()) {
+            self.node.require_level(Feature::LocalStopTimes.level())?;
+        }
         check_scopes(&self.node.parts.settings.destinations, &before.destinations, &policy.destinations)?;
         // A policy that already has such an account can still be edited.
         let qr_iban = qr_iban_problem(&policy);
@@ -282,6 +286,7 @@ impl EventAdmin {
                 .chain(mail_server.map(|_| STORED_SERVER.to_owned()))
                 .collect(),
             starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
+            time_zone: self.node.zone_of(event).unwrap_or_default().name().to_owned(),
             defaults: self.node.policy_defaults(&event.organiser),
         };
         // Keep accepting the discount rules that the platform pays for, even if they have left the price list, because

@@ -129,7 +129,7 @@ impl EventAdmin {
     ) -> BoxFuture<'a, Answer<Arc<Policy>>> {
         Box::pin(async move {
             let (from_ms, to_ms) = (policy.starts_at_ms as i64, entry.starts_at_ms);
-            let policy = Arc::clone(policy);
+            let policy = self.with_stop_times(entry, Arc::clone(policy)).await?;
             if to_ms <= 0 || to_ms == from_ms {
                 return Ok(policy);
             }
@@ -177,6 +177,7 @@ impl EventAdmin {
             if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
                 entry.details.file_zone = zone.name().to_owned();
                 self.store_description(entry.clone(), &EventChange::default()).await?;
+                self.sync_stop_times(event_id).await?;
             }
             let event_zone = self.node.zone(event_id);
             let at_ms = entry.starts_at_ms.max(self.node.now_ms() as i64);

@@ -8,7 +8,7 @@
 //! schedules    job: gives each sale its dates from the map
 //! holders      job: records who holds the money of earlier payments
 //! empty_conditions  job: makes the empty conditions of stored price lists match nobody
-//! events       job: has idle sales adopt the level, and lists each under its kind
+//! events       job: has idle sales adopt the level, lists each under its kind, and corrects the times of stops
 //! records      job: moves cash sessions and halls from the map to their organisers
 //! ```
 //!

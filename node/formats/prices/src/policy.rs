@@ -13,6 +13,7 @@ mod options;
 mod payments;
 mod questions;
 mod reschedule;
+mod timetable;
 
 use onsale_core::bounds::ROWS_MAX;
 use onsale_core::ids::PartnerId;
@@ -27,6 +28,7 @@ pub use self::entry_faults::{EntryFault, entry_faults};
 pub use self::lockout::EntryChange;
 use self::names::Names;
 pub use self::reschedule::{confirmed_start, missed_rules, named_zone, reschedule, shift, suits_start};
+pub use self::timetable::retime;
 use crate::fields::{Fields, Reader, Value};
 use crate::{Currency, ParseErrors, TimeParser};
 
@@ -47,6 +49,8 @@ pub struct PolicyContext {
     pub destinations: Vec<String>,
     /// 0 if the start time is not set.
     pub starts_at_ms: u64,
+    /// The event's time zone, as a name or an offset. Empty is UTC.
+    pub time_zone: String,
     pub defaults: PolicyDefaults,
 }
 

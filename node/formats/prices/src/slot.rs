@@ -37,6 +37,10 @@ impl Zone {
         zone.map(Zone).ok_or_else(error)
     }
 
+    pub(crate) fn into_rules(self) -> TimeZone {
+        self.0
+    }
+
     /// Returns the local weekday (0 is Monday) and minute of the day.
     fn local(&self, unix_ms: i64) -> Option<(u8, u16)> {
         let timestamp = Timestamp::from_millisecond(unix_ms).ok()?;

@@ -5,7 +5,7 @@
 
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::{ChannelId, PartnerId, SaleId};
-use onsale_core::inventory::Trip;
+use onsale_core::inventory::{StopTime, Trip};
 use onsale_core::price::PurchaseOptions;
 use onsale_core::product::{Product, ProductKind};
 use onsale_core::rejection::Rejection;
@@ -136,6 +136,7 @@ fn offers(
         sections,
         stops: line.map(|line| line.stops.clone()).unwrap_or_default(),
         stop_minutes: line.map(|line| line.minutes.clone()).unwrap_or_default(),
+        stop_times: (0..).map_while(|stop| sale.stop_time(stop)).map(stop_time_message).collect(),
         fare: line.zip(trip).map_or(0, |(line, trip)| line.fare(trip).into()),
         groups: sale.policy().groups.as_ref().map(|groups| pb::GroupTerms {
             ticket_types: groups.types.clone(),
@@ -208,4 +209,8 @@ pub(crate) fn entry_period(product: &Product<'_>) -> Option<pb::EntryPeriod> {
 pub(crate) fn trip_message(sale: &Sale, Trip { from, to }: Trip) -> Option<pb::Trip> {
     let stops = &sale.inventory().line.as_ref()?.stops;
     Some(pb::Trip { from_stop: stops.get(usize::from(from))?.clone(), to_stop: stops.get(usize::from(to))?.clone() })
+}
+
+pub(crate) fn stop_time_message(StopTime { at_ms, zone }: StopTime) -> pb::StopTime {
+    pb::StopTime { at_ms, time_zone: zone.unwrap_or_default() }
 }

@@ -26,7 +26,7 @@ use onsale_tickets::{EventKey, TicketId, svg};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::inventory::{entry_period, trip_message};
+use crate::inventory::{entry_period, stop_time_message, trip_message};
 use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
@@ -73,6 +73,8 @@ impl OrderTickets {
                     trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
                     slot_starts_ms: product.slot.map_or(0, |slot| slot.starts_ms),
                     departs_ms: sale.departs_ms(section).unwrap_or(0),
+                    departure: sale.departure(section).map(stop_time_message),
+                    arrival: ticket.trip.and_then(|trip| sale.stop_time(trip.to)).map(stop_time_message),
                     entry: entry_period(&product),
                     section: section.into(),
                     is_at_table: sale.inventory().tables.contains(&section),

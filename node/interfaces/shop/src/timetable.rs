@@ -8,11 +8,17 @@ use onsale_units::visit::{TicketTimes, Visit};
 use crate::offer::Sale;
 use crate::prelude::*;
 
-/// Returns the time at a stop, with its date if the train has run past midnight.
+/// Returns the time zone in which to show the time at a stop.
+pub(crate) fn zone<'a>(event: &'a api::Event, stop: &'a api::StopTime) -> &'a str {
+    if stop.time_zone.is_empty() { &event.time_zone } else { &stop.time_zone }
+}
+
+/// Returns the local time at a stop, with its date if the train has run past midnight.
 pub fn time(cx: &Context, event: &api::Event, inventory: &api::GetInventoryResponse, stop: usize) -> Option<String> {
-    let (zone, start_ms) = (event.time_zone.as_str(), event.starts_at_ms);
-    let at_ms = stop_ms(event, inventory, stop)?;
-    Some(if cx.date(at_ms, zone) == cx.date(start_ms, zone) { cx.time(at_ms, zone) } else { cx.date_time(at_ms, zone) })
+    let stop = stop_time(event, inventory, stop)?;
+    let (at_ms, zone) = (stop.at_ms, zone(event, &stop));
+    let is_first_day = cx.date(at_ms, zone) == cx.date(event.starts_at_ms, &event.time_zone);
+    Some(if is_first_day { cx.time(at_ms, zone) } else { cx.date_time(at_ms, zone) })
 }
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
@@ -28,9 +34,17 @@ pub(crate) async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Tri
 }
 
 /// Returns when the train calls at a stop. Without a timetable, only the first stop has a time: the event's start.
-pub(crate) fn stop_ms(event: &api::Event, inventory: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
-    let minutes = inventory.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
-    (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
+pub(crate) fn stop_time(
+    event: &api::Event,
+    inventory: &api::GetInventoryResponse,
+    stop: usize,
+) -> Option<api::StopTime> {
+    inventory.stop_times.get(stop).cloned().or_else(|| {
+        // Older nodes send only the minutes.
+        let minutes = inventory.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
+        let starts_ms = u64::try_from(event.starts_at_ms).ok().filter(|at_ms| *at_ms > 0)?;
+        Some(api::StopTime { at_ms: starts_ms + u64::from(*minutes) * 60_000, time_zone: String::new() })
+    })
 }
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
@@ -47,12 +61,12 @@ pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Eve
             last_entry_ms: entry.until_ms,
         }
     }));
-    spanning(&sale.event, &times)
+    spanning(&sale.event, &times, hold.tickets.iter().find_map(|it| it.departure.as_ref()))
 }
 
 /// Works like `at_held_time` for issued tickets.
 pub(crate) fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
-    spanning(event, &ticket_times(tickets))
+    spanning(event, &ticket_times(tickets), tickets.iter().find_map(|it| it.departure.as_ref()))
 }
 
 pub(crate) fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
@@ -74,31 +88,19 @@ pub fn visits(event: &api::Event, times: &[TicketTimes]) -> Vec<Visit> {
 }
 
 /// Ends the visit of each trip at its arrival, if the line has a timetable.
-pub(crate) async fn extend_to_arrivals(
-    cx: &Context,
-    event: &api::Event,
-    visits: &mut [Visit],
-    tickets: &[api::Ticket],
-) {
-    if tickets.iter().all(|it| it.departs_ms == 0) {
-        return;
-    }
-    let Ok(inventory) = cx.inventory(event.event_id, TtlSecs(1)).await else {
-        return;
-    };
+pub(crate) fn extend_to_arrivals(visits: &mut [Visit], tickets: &[api::Ticket]) {
     for ticket in tickets {
-        if let Some(trip) = &ticket.trip
-            && let Some(stop) = inventory.stops.iter().position(|it| *it == trip.to_stop)
-            && let Some(arrival_ms) = stop_ms(event, &inventory, stop)
+        if let Some(arrival) = &ticket.arrival
             && let Some(visit) = visits.iter_mut().find(|it| it.starts_ms == ticket.departs_ms as i64)
         {
-            visit.ends_ms = visit.ends_ms.max(arrival_ms);
+            visit.ends_ms = visit.ends_ms.max(arrival.at_ms as i64);
         }
     }
 }
 
-/// Returns a copy of the event that runs from the tickets' earliest start to their latest end.
-fn spanning(event: &api::Event, times: &[TicketTimes]) -> api::Event {
+/// Returns a copy of the event that runs from the tickets' earliest start to their latest end. For a trip, it is in the
+/// time zone of the `departure`.
+fn spanning(event: &api::Event, times: &[TicketTimes], departure: Option<&api::StopTime>) -> api::Event {
     let (visits, mut event) = (visits(event, times), event.clone());
     if let Some(first) = visits.first().filter(|_| !times.is_empty()) {
         // `section` is set if a visit has its own start. Without an end, as for a slot, such a visit lasts 1 ms.
@@ -107,6 +109,9 @@ fn spanning(event: &api::Event, times: &[TicketTimes]) -> api::Event {
         event.ends_at_ms = visits.iter().filter_map(end).max().unwrap_or(0);
         // Otherwise `format::last_ms` could extend the period until the sale closes.
         event.sale_closes_at_ms = 0;
+    }
+    if let Some(departure) = departure {
+        event.time_zone = zone(&event, departure).to_owned();
     }
     event
 }

@@ -222,7 +222,7 @@ impl Writer<'_> {
     }
 
     fn moved(&self) -> NoticeKind {
-        let date = self.first_start_ms().map(|at_ms| self.time(at_ms)).unwrap_or_default();
+        let date = self.start_time();
         let venue = &self.context.performance.venue;
         let until_ms = self.facts.purchase.as_ref().and_then(|purchase| purchase.refund_until_ms);
         NoticeKind::Moved {

@@ -52,6 +52,11 @@ fn effects(feature: Feature) -> Vec<Effect> {
         | PlatformIbans | CheaperPlaces | KeptPasses => vec![],
         KeyedTicketNumbers => when(|sale, _| is_in_use(sale)),
         DepartedTrips => when(|sale, _| is_selling(sale) && sale.inventory().line.as_ref().is_some_and(|it| !it.minutes.is_empty())),
+        LocalStopTimes => when(|sale, entry| {
+            let zone = onsale_api::performance::zone_of(&entry.details, "").unwrap_or_default();
+            let retimed = |starts_ms| onsale_prices::policy::retime(sale.policy(), starts_ms, zone.name());
+            sale.event_starts_ms().and_then(retimed).is_some()
+        }),
         AddOnDoors => when(|sale, _| is_in_use(sale) && sale.has_add_on_door()),
         EmptyConditions => when(|sale, _| {
             is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())

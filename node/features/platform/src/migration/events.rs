@@ -60,6 +60,7 @@ impl PlatformAdmin {
                         self.adopt_level(&sale).await?;
                         self.events.sync_kind(sale.id()).await?;
                         self.close_empty_conditions(sale.id()).await?;
+                        self.correct_stop_times(sale.id()).await?;
                         self.money.record_earlier_holders(sale.id()).await
                     };
                     is_done = matches!(timeout(INTERVAL, jobs).await, Ok(Ok(())));
@@ -67,6 +68,12 @@ impl PlatformAdmin {
                 sweep.put(&sale, is_done, is_done);
             }
         }
+    }
+
+    /// Earlier releases stored the differences of a line's clock times, which are wrong when the clocks change.
+    async fn correct_stop_times(&self, event_id: SaleId) -> Answer<()> {
+        let _guard = self.node.event_locks.lock(event_id).await;
+        self.events.sync_stop_times(event_id).await
     }
 
     async fn has_served_level(&self, replica: &SaleHandle) -> Answer<bool> {

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use jiff::tz::TimeZoneDatabase;
 use onsale_core::check_in::normalize_name;
 use onsale_core::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
 use onsale_core::price::ID_MAX;
 
-use super::{Names, Parser};
+use super::{Names, Parser, timetable};
 use crate::fields::{Fields, Value};
 
 const FARE_MAX: u32 = u16::MAX as u32;
@@ -15,7 +16,7 @@ const FARE_MAX: u32 = u16::MAX as u32;
 impl Parser<'_> {
     pub(super) fn line(&mut self, fields: &mut Fields<'_, '_>) -> Option<Line> {
         let (legs, through) = (fields.get("fares"), fields.get("through"));
-        let times = fields.get("times");
+        let (times, zones) = (fields.get("times"), fields.get("time_zones"));
         let value = fields.require("stops", &mut self.reader)?;
         let stops = self.stops(value)?;
         let mut fares = self.fares(legs, stops.len() - 1)?;
@@ -25,41 +26,50 @@ impl Parser<'_> {
                 fares[from][to - from - 1] = fare;
             }
         }
-        Some(Line {
-            coaches: self.coaches(value, &stops)?,
-            minutes: times.map_or(Some(Vec::new()), |times| self.minutes(times, stops.len()))?,
-            stops,
-            fares,
-        })
-    }
-
-    /// Reads the clock time at each stop as minutes after the first. A line may run past midnight.
-    fn minutes(&mut self, value: &Value<'_>, stops: usize) -> Option<Vec<u32>> {
-        const DAY: u32 = 24 * 60;
-        let mut clock = Vec::new();
-        for time in self.list(Some(value)) {
-            let text = self.reader.text(time)?;
-            let parts = text.trim().split_once([':', '.']);
-            let parsed = parts.and_then(|(hour, minute)| {
-                let minute = minute.strip_suffix(":00").unwrap_or(minute);
-                Some((hour.parse::<u32>().ok()?, minute.parse::<u32>().ok()?))
-            });
-            let Some((hour @ 0..24, minute @ 0..60)) = parsed else {
-                self.error(time.span(), format!("{text:?} is not a valid time, such as \"06:24\""));
+        let (coaches, zones) = (self.coaches(value, &stops)?, self.stop_zones(zones, &names));
+        let mut line = Line { stops, coaches, fares, minutes: Vec::new(), zones };
+        if let Some(times) = times {
+            let clock = timetable::clock_times(&mut self.reader, times)?;
+            if clock.len() != line.stops.len() {
+                self.error(times.span(), format!("needs one time for each of the {} stops", line.stops.len()));
+                return None;
+            }
+            let Some(minutes) = timetable::resolve(&line, &clock, self.cx.starts_at_ms, &self.cx.time_zone) else {
+                self.error(times.span(), "the times are out of range: check the event's date");
                 return None;
             };
-            clock.push(hour * 60 + minute);
+            line.minutes = minutes;
         }
-        if clock.len() != stops {
-            self.error(value.span(), format!("needs one time for each of the {stops} stops"));
-            return None;
+        Some(line)
+    }
+
+    /// Reads the stops that have a time zone of their own.
+    fn stop_zones(&mut self, value: Option<&Value<'_>>, stops: &Names<'_>) -> Vec<(u16, String)> {
+        let mut zones = BTreeMap::new();
+        for row in self.list(value) {
+            let Some((stop, zone)) = self.stop_zone(row, stops) else {
+                continue;
+            };
+            if stop == 0 {
+                self.error(row.span(), "the first stop is in the event's time zone. Change that instead");
+            } else if zones.insert(stop, zone).is_some() {
+                self.error(row.span(), "a stop can have only one time zone");
+            }
         }
-        let (mut minutes, mut total) = (vec![0], 0);
-        for pair in clock.windows(2) {
-            total += (pair[1] + DAY - pair[0]) % DAY;
-            minutes.push(total);
+        zones.into_iter().collect()
+    }
+
+    fn stop_zone(&mut self, row: &Value<'_>, stops: &Names<'_>) -> Option<(u16, String)> {
+        let mut fields = self.reader.table(row)?;
+        let [stop, zone] = ["stop", "zone"].map(|key| fields.require(key, &mut self.reader));
+        fields.finish(&mut self.reader);
+        let (stop, zone) = (stops.find(stop?, &mut self.reader)?, zone?);
+        let typed = self.reader.text(zone)?;
+        let name = TimeZoneDatabase::bundled().get(&typed).ok().and_then(|it| it.iana_name().map(str::to_owned));
+        if name.is_none() {
+            self.error(zone.span(), format!("{typed:?} is not a valid time zone: use a name like Europe/Berlin"));
         }
-        Some(minutes)
+        Some((stop, name?))
     }
 
     fn stops(&mut self, value: &Value<'_>) -> Option<Vec<String>> {

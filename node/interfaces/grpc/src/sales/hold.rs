@@ -92,6 +92,7 @@ impl Unlabelled {
 
 fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::HeldTicket {
     let product = sale.product_of_type(ticket.place.section, ticket_type);
+    let departure = sale.departure(ticket.place.section);
     pb::HeldTicket {
         section: ticket.place.section.into(),
         seat: (!ticket.is_standing).then_some(ticket.place.seat),
@@ -101,6 +102,7 @@ fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::He
         entry: crate::inventory::entry_period(&product),
         starts_ms: Some(product.starts_ms.unwrap_or(0)),
         is_undated: sale.is_undated(&product),
-        is_timed: product.slot.is_some() || sale.departs_ms(ticket.place.section).is_some(),
+        is_timed: product.slot.is_some() || departure.is_some(),
+        departure: departure.map(crate::inventory::stop_time_message),
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
+use onsale_api::time_zone::Zone;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_engine::performance::Performance;
@@ -174,7 +175,9 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &s
         row: seat.row,
         number: seat.first,
     });
-    let time = |at_ms: i64| (at_ms != 0).then(|| event.zone.local(at_ms).to_string());
+    let stop_zone = ticket.departure.filter(|it| !it.time_zone.is_empty()).and_then(|it| Zone::find(&it.time_zone));
+    let zone = stop_zone.as_ref().unwrap_or(&event.zone);
+    let time = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
     let city = event.listing.as_ref().map_or("", |it| it.city.as_str());
     let names = Vec::from_iter(ticket.ticket_type_names);
     Ok(PassContent {

@@ -46,7 +46,7 @@ export function ticketSlip({ event, zone }, receipt, ticket) {
       paragraphs(receipt.seller.name),
       h("h2", {}, event.name),
       paragraphs(
-        starts && h("b", {}, time(starts, zone)),
+        starts && h("b", {}, time(starts, item?.time_zone ?? zone)),
         item?.valid_until && t("products.valid.until", { until: time(item.valid_until, zone) }),
         event.venue,
       ),

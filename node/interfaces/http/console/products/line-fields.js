@@ -5,7 +5,10 @@ import { bar, button, field, fill, h, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { t } from "../text.js";
 
-/** @typedef {{name: string, time: string, fares: Map<Stop, string>}} Stop It has the fares to later stops. */
+/**
+ * @typedef {{name: string, time: string, zone: string, fares: Map<Stop, string>}} Stop It has the fares to later stops.
+ * An empty zone is the event's.
+ */
 /** @typedef {{id?: number, name: string, capacity: string, rowSeats: string, class: string, percent: string}} Vehicle */
 /** @typedef {{id: string, name: string, percent: string}} Passenger A ticket type other than the first. */
 /** @typedef {{stops: Stop[], vehicles: Vehicle[], passengers: Passenger[]}} Line */
@@ -14,7 +17,7 @@ const NAME = { required: true, maxlength: 40 };
 const PERCENT = { type: "number", min: 0, max: 10000 };
 
 /** @returns {Stop} */
-export const newStop = (name = "", time = "") => ({ name, time, fares: new Map() });
+export const newStop = (name = "", time = "", zone = "") => ({ name, time, zone, fares: new Map() });
 
 /** @returns {Vehicle} */
 export const newVehicle = (className = t("line.standard")) => ({
@@ -78,6 +81,20 @@ function rows(items, { kind, min, create, onchange }, fields) {
   }
   show();
   return element;
+}
+
+/**
+ * Returns a field for the time zone of each stop but the first, which is in the event's.
+ * @param {Stop[]} stops
+ */
+function zoneFields(stops) {
+  return stops.slice(1).map((stop, at) => {
+    const zones = [...new Set([stop.zone || "UTC", "UTC", ...Intl.supportedValuesOf("timeZone")])].sort();
+    const options = zones.map((zone) => [zone, zone.replaceAll("_", " ")]);
+    const control = select({}, [["", t("line.zone.event")], ...options], stop.zone);
+    control.addEventListener("input", () => (stop.zone = control.value));
+    return field(t("line.zone", { name: stop.name.trim() || t("line.stop", { number: at + 2 }) }), control);
+  });
 }
 
 /** @param {Stop[]} stops */
@@ -158,17 +175,26 @@ function vehicleFields(vehicle, at, vehicles) {
  */
 export function lineFields({ stops, vehicles, passengers }) {
   const fares = h("div", { class: "stack" });
-  const showFares = () => fill(fares, fareFields(stops));
-  const stopRows = rows(stops, { kind: "stop", min: 2, create: newStop, onchange: showFares }, (stop, at) => [
+  const zones = h("div", { class: "fields" });
+  const hasZones = stops.some(({ zone }) => zone);
+  const zoneDetails = h("details", { open: hasZones }, h("summary", {}, t("line.zones")), zones);
+  // Each list has hundreds of zones, so they exist only while they are shown.
+  const showZones = () => fill(zones, zoneDetails.open && zoneFields(stops));
+  zoneDetails.addEventListener("toggle", showZones);
+  function showStops() {
+    fill(fares, fareFields(stops));
+    showZones();
+  }
+  const stopRows = rows(stops, { kind: "stop", min: 2, create: newStop, onchange: showStops }, (stop, at) => [
     field(t("line.stop", { number: at + 1 }), bound(stop, "name", NAME)),
     field(t(at < stops.length - 1 ? "line.departs" : "line.arrives"), bound(stop, "time", { type: "time" })),
   ]);
-  stopRows.addEventListener("input", showFares);
+  stopRows.addEventListener("input", showStops);
   const shares = passengers.map((type) =>
     field(t("line.share", { name: type.name }), affix(bound(type, "percent", PERCENT), "%")),
   );
   return {
-    stops: stopRows,
+    stops: h("div", { class: "stack" }, stopRows, zoneDetails),
     fares: [fares, shares.length > 0 && h("div", { class: "fields" }, shares)],
     vehicles: rows(vehicles, { kind: "vehicle", min: 1, create: () => newVehicle(vehicles[0].class) }, (vehicle, at) =>
       vehicleFields(vehicle, at, vehicles),
@@ -188,6 +214,7 @@ export function lineEdit({ stops, vehicles, passengers }) {
   return {
     stops: stops.map(({ name }) => name),
     times,
+    time_zones: stops.map(({ zone }, at) => (at ? zone : "")),
     fares: stops.slice(0, -1).map(({ fares }, from) => stops.slice(from + 1).map((to) => fares.get(to) ?? "")),
     percents: Object.fromEntries(
       passengers.filter(({ percent }) => percent).map(({ id, percent }) => [id, Number(percent)]),
@@ -218,9 +245,9 @@ export const lineDraft = ({ stops, ...others }) =>
  * @returns {Line}
  */
 export function lineFromDraft(text) {
-  /** @type {Omit<Line, "stops"> & {stops: {name: string, time: string, fares: (string | null)[]}[]}} */
+  /** @type {Omit<Line, "stops"> & {stops: {name: string, time: string, zone?: string, fares: (string | null)[]}[]}} */
   const saved = JSON.parse(text);
-  const stops = saved.stops.map(({ name, time }) => newStop(name, time));
+  const stops = saved.stops.map(({ name, time, zone }) => newStop(name, time, zone));
   for (const [from, { fares }] of saved.stops.entries()) {
     for (const [to, fare] of fares.entries()) if (fare) stops[from].fares.set(stops[to], fare);
   }

@@ -55,12 +55,17 @@ export function newEvent(_, draft) {
       const times = (edit.times ?? []).map(minutesOf);
       const time = start.slice(11, 16);
       if (times.length && times[0] !== minutesOf(time)) throw new Error(t("line.start", { time }));
-      const legs = times.slice(1).map((minutes, at) => (minutes - times[at] + DAY_MINUTES) % DAY_MINUTES);
+      const startsAt = toTimestamp(start, zone);
+      // Each time counts from the departure's time on the same stop's clock.
+      const elapsed = times.map(
+        (minutes, at) => minutes - minutesOf(toLocalTime(startsAt, edit.time_zones?.[at] || zone).slice(11)),
+      );
+      const legs = elapsed.slice(1).map((minutes, at) => (minutes - elapsed[at] + 2 * DAY_MINUTES) % DAY_MINUTES);
       const minutes = legs.reduce((sum, leg) => sum + leg, times.length ? DELAY_MINUTES : DAY_MINUTES);
       return {
         line: edit,
         types: [first, ...others.filter((_, at) => line.passengers[at].percent)],
-        ends_at: new Date(Date.parse(toTimestamp(start, zone)) + minutes * 60000).toISOString(),
+        ends_at: new Date(Date.parse(startsAt) + minutes * 60000).toISOString(),
       };
     },
   };
@@ -95,7 +100,9 @@ async function loadLine(id) {
     get(`${path}/layout?form=positions`),
   ]);
   const [saved] = [/** @type {Record<string, any>} */ (terms.policy.values).line].flat();
-  const [times, legs, through] = [saved.times, saved.fares, saved.through].map((list) => [list ?? []].flat());
+  const [times, zones, legs, through] = ["times", "time_zones", "fares", "through"].map((key) =>
+    [saved[key] ?? []].flat(),
+  );
   const products = listing.products.filter(({ kind }) => kind === "trip");
   const seatClasses = layout.sections[products[0].id].positions?.filter((_, at) => at % 3 === 2);
   const prices = tariff.prices[products[0].category ?? Math.min(...new Set(seatClasses))];
@@ -103,7 +110,11 @@ async function loadLine(id) {
 
   const start = event.starts_at ? toLocalTime(event.starts_at, event.time_zone ?? "UTC").slice(11) : times[0];
   const stops = listing.stops.map((name, at) =>
-    newStop(name, times[at] && clockOf(minutesOf(start) + minutesOf(times[at]) - minutesOf(times[0]))),
+    newStop(
+      name,
+      times[at] && clockOf(minutesOf(start) + minutesOf(times[at]) - minutesOf(times[0])),
+      zones.find(({ stop }) => folded(stop) === folded(name))?.zone,
+    ),
   );
   const multiples = stops.slice(1).map((_, at) => Number(legs[at] ?? 1));
   multiples.forEach((multiple, at) => stops[at].fares.set(stops[at + 1], amount(multiple)));
@@ -159,7 +170,7 @@ async function editLine(page, part) {
     });
     const passengers = line.passengers.filter(({ percent }, at) => percent !== before.passengers[at].percent);
     const edit = lineEdit({ ...own, passengers, ...(part === "route" ? { stops: line.stops } : { vehicles }) });
-    // Other departures take just as long between the stops.
+    // On other departures, all clock times move with the first.
     const { starts_at } = await get(`/v1/events/${eventId}`);
     if (starts_at && edit.times?.length) {
       const shift = minutesOf(toLocalTime(starts_at, page.zone).slice(11)) - minutesOf(edit.times[0]);
@@ -192,9 +203,9 @@ export async function panels(page, { currency, products }) {
   if (!currency || !products.some(({ kind }) => kind === "trip") || !page.may("events:manage")) return null;
   const { line, fare } = await loadLine(event.event_id);
   const { stops } = line;
-  const rows = stops.map(({ name, time }, from) => [
+  const rows = stops.map(({ name, time, zone }, from) => [
     name,
-    time,
+    time && zone ? `${time} (${zone})` : time,
     ...stops.slice(1).map((_, at) => at >= from && decimal(fare(from, at + 1), currency)),
   ]);
   async function addDepartures() {

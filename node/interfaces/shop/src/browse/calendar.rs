@@ -36,7 +36,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
         _ => event.address.as_str(),
     };
     let mut visits = timetable::visits(event, &timetable::ticket_times(tickets));
-    timetable::extend_to_arrivals(cx, event, &mut visits, tickets).await;
+    timetable::extend_to_arrivals(&mut visits, tickets);
     let calendar = Calendar {
         entries: calendar::entries(&id, &visits),
         title: cx.title(event),

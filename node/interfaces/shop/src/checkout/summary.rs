@@ -173,7 +173,7 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
                 b { (cx.title(&sale.event)) } br;
                 span.muted {
                     @if held.trip.is_some() && sale.event.starts_at_ms != 0 {
-                        (cx.date(held.dated_event.starts_at_ms, &sale.event.time_zone))
+                        (cx.date(held.dated_event.starts_at_ms, &held.dated_event.time_zone))
                     } @else {
                         (cx.event_dates(&held.dated_event))
                     }

@@ -46,7 +46,7 @@ pub(crate) fn chooser(picker: &PickerRequest, line: &api::GetInventoryResponse) 
             }
         }
         @if let Some((from, to)) = ends {
-            @if crate::timetable::stop_ms(&picker.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
+            @if crate::timetable::stop_time(&picker.sale.event, line, from).is_some_and(|it| it.at_ms < confirmed_ms()) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
             p.row {
@@ -76,6 +76,9 @@ pub(crate) fn timetable(picker: &PickerRequest, line: &api::GetInventoryResponse
                             span { (stop_time(picker, line, at).unwrap_or_default()) }
                         }
                     }
+                }
+                @if line.stop_times.iter().any(|it| !it.time_zone.is_empty()) {
+                    p.small.muted { (picker.cx.t("kinds.local_times")) }
                 }
             }
         }

@@ -3,7 +3,7 @@
 use super::qr;
 use crate::order_link::ticket_title;
 use crate::prelude::*;
-use crate::timetable::at_ticket_time;
+use crate::timetable::{self, at_ticket_time};
 
 /// Renders a ticket with `code` in the middle and `buttons` at the end. If it has no holder, it shows the buyer's name.
 pub fn card(
@@ -29,7 +29,9 @@ pub fn card(
             bounds.map(|ms| cx.date_time(ms, zone)).join(" – ")
         }
     });
+    let arrival = ticket.arrival.as_ref().map(|it| cx.date_time(it.at_ms, timetable::zone(event, it)));
     let facts = [
+        (cx.t("orders.ticket.arrival"), arrival.unwrap_or_default()),
         (cx.t("orders.ticket.entry"), entry.unwrap_or_default()),
         (cx.t("orders.ticket.kind"), cx.type_name(event, &ticket.ticket_type, &ticket.ticket_type_names)),
         (cx.t("orders.ticket.holder"), ticket.holder.clone()),

@@ -37,6 +37,7 @@ shop-kinds-to = Nach
 shop-kinds-show_fares = Fahrpreise anzeigen
 shop-kinds-duration = { $hours } Std. { $minutes } Min.
 shop-kinds-timetable = Fahrplan
+shop-kinds-local_times = Alle Zeiten sind Ortszeiten der Haltestelle.
 shop-kinds-departed = Die Abfahrtszeit an dieser Haltestelle ist vorbei. Wählen Sie eine spätere Haltestelle oder Abfahrt, oder fragen Sie das Personal.
 shop-kinds-shortage = { $names }: { $problem }
 shop-kinds-bad_trip = Wählen Sie ein Ziel, das im Fahrplan nach Ihrer Starthaltestelle liegt.

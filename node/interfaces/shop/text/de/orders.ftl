@@ -102,6 +102,7 @@ shop-orders-ticket-kind = Ticketart
 shop-orders-ticket-holder = Name
 shop-orders-ticket-buyer = Gekauft von
 shop-orders-ticket-entry = Einlass
+shop-orders-ticket-arrival = Ankunft
 shop-orders-ticket-includes = Enthält
 shop-orders-ticket-number = Ticketnummer
 shop-orders-ticket-test = Testticket

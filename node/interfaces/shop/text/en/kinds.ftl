@@ -35,6 +35,7 @@ shop-kinds-to = To
 shop-kinds-show_fares = Show fares
 shop-kinds-duration = { $hours } h { $minutes } min
 shop-kinds-timetable = Timetable
+shop-kinds-local_times = All times are local to the stop.
 shop-kinds-departed = The departure time at this stop has passed. Choose a later stop or departure, or ask the staff.
 shop-kinds-shortage = { $names }: { $problem }
 shop-kinds-bad_trip = Choose a destination that comes after your departure stop in the timetable.

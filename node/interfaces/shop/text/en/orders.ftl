@@ -100,6 +100,7 @@ shop-orders-ticket-kind = Ticket type
 shop-orders-ticket-holder = Name
 shop-orders-ticket-buyer = Bought by
 shop-orders-ticket-entry = Entry
+shop-orders-ticket-arrival = Arrival
 shop-orders-ticket-includes = Includes
 shop-orders-ticket-number = Ticket number
 shop-orders-ticket-test = Test ticket

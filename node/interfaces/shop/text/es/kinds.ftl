@@ -41,6 +41,7 @@ shop-kinds-to = Destino
 shop-kinds-show_fares = Ver tarifas
 shop-kinds-duration = { $hours } h { $minutes } min
 shop-kinds-timetable = Horario
+shop-kinds-local_times = Las horas son las locales de cada parada.
 shop-kinds-departed = La hora de salida de esta parada ya ha pasado. Elija una parada o una salida posterior, o pregunte al personal.
 shop-kinds-shortage = { $names }: { $problem }
 shop-kinds-bad_trip = Elija un destino posterior a su parada de origen en el horario.

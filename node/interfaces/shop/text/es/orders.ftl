@@ -102,6 +102,7 @@ shop-orders-ticket-kind = Tipo de entrada
 shop-orders-ticket-holder = Nombre
 shop-orders-ticket-buyer = Comprada por
 shop-orders-ticket-entry = Acceso
+shop-orders-ticket-arrival = Llegada
 shop-orders-ticket-includes = Incluye
 shop-orders-ticket-number = N.º de entrada
 shop-orders-ticket-test = Entrada de prueba

@@ -37,6 +37,7 @@ shop-kinds-to = Arrivée
 shop-kinds-show_fares = Afficher les tarifs
 shop-kinds-duration = { $hours } h { $minutes } min
 shop-kinds-timetable = Horaires
+shop-kinds-local_times = Les horaires sont à l’heure locale de chaque arrêt.
 shop-kinds-departed = L’heure de départ à cet arrêt est passée. Choisissez un arrêt ou un départ ultérieur, ou adressez-vous au personnel.
 shop-kinds-shortage = { $names } : { $problem }
 shop-kinds-bad_trip = Choisissez une destination desservie après votre arrêt de départ.

@@ -102,6 +102,7 @@ shop-orders-ticket-kind = Tarif
 shop-orders-ticket-holder = Nom
 shop-orders-ticket-buyer = Acheté par
 shop-orders-ticket-entry = Accès
+shop-orders-ticket-arrival = Arrivée
 shop-orders-ticket-includes = Comprend
 shop-orders-ticket-number = Numéro de billet
 shop-orders-ticket-test = Billet test

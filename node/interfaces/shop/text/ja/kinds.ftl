@@ -37,6 +37,7 @@ shop-kinds-to = 到着地
 shop-kinds-show_fares = 運賃を表示
 shop-kinds-duration = { $hours }時間{ $minutes }分
 shop-kinds-timetable = 時刻表
+shop-kinds-local_times = 時刻は各停車地の現地時間です。
 shop-kinds-departed = この駅の発車時刻を過ぎています。この先の駅か後の便をお選びいただくか、係員にお尋ねください。
 shop-kinds-shortage = { $names }：{ $problem }
 shop-kinds-bad_trip = 時刻表で出発地より後にある到着地をお選びください。

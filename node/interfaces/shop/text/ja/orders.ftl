@@ -98,6 +98,7 @@ shop-orders-ticket-kind = 券種
 shop-orders-ticket-holder = お名前
 shop-orders-ticket-buyer = 購入者
 shop-orders-ticket-entry = 入場
+shop-orders-ticket-arrival = 到着
 shop-orders-ticket-includes = 含まれる内容
 shop-orders-ticket-number = チケット番号
 shop-orders-ticket-test = テスト用チケット

@@ -35,6 +35,7 @@ shop-kinds-to = 到达站
 shop-kinds-show_fares = 查看票价
 shop-kinds-duration = { $hours } 小时 { $minutes } 分钟
 shop-kinds-timetable = 时刻表
+shop-kinds-local_times = 所有时刻均为各站当地时间。
 shop-kinds-departed = 该站的发车时间已过。请选择后面的车站或班次，或咨询工作人员。
 shop-kinds-shortage = { $names }：{ $problem }
 shop-kinds-bad_trip = 请选择时刻表中位于出发站之后的到达站。

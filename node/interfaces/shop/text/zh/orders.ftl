@@ -96,6 +96,7 @@ shop-orders-ticket-kind = 票种
 shop-orders-ticket-holder = 持票人
 shop-orders-ticket-buyer = 购票人
 shop-orders-ticket-entry = 入场时间
+shop-orders-ticket-arrival = 到达时间
 shop-orders-ticket-includes = 包含
 shop-orders-ticket-number = 票号
 shop-orders-ticket-test = 测试门票

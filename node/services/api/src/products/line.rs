@@ -26,9 +26,12 @@ use crate::time_zone::Zone;
 pub(crate) struct LineEdit {
     /// In the order of travel. Once tickets are sold, stops can only be renamed.
     pub stops: Vec<String>,
-    /// The time at each stop, such as `06:24`. The first one must be the event's start, or stay as it is saved.
+    /// The local time at each stop, such as `06:24`. The first one must be the event's start, or stay as it is saved.
     #[serde(default)]
     pub times: Vec<String>,
+    /// The time zone of each stop, such as `Europe/Helsinki`. An empty one is the event's, as the first must be.
+    #[serde(default)]
+    pub time_zones: Vec<String>,
     /// For each stop but the last, the fare to each later stop, for the first ticket type in the first vehicle's class.
     /// An empty through fare is the sum of its legs.
     pub fares: Vec<Vec<String>>,
@@ -108,11 +111,30 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
     if !line.times.is_empty() {
         table["times"] = json!(line.times);
     }
+    let zones = own_zones(&line.time_zones, &stops, &draft.zone)?;
+    if !zones.is_empty() {
+        table["time_zones"] = zones.into();
+    }
     if !through.is_empty() {
         table["through"] = through.into();
     }
     draft.policy["line"] = table;
     Ok(())
+}
+
+/// Returns the policy's rows for the stops that are not in the event's time zone.
+fn own_zones(names: &[String], stops: &[String], event_zone: &Zone) -> Result<Vec<Value>, Problem> {
+    if !names.is_empty() && names.len() != stops.len() {
+        return invalid(format!("time_zones: needs one entry for each of the {} stops, or none", stops.len()));
+    }
+    let mut rows = Vec::new();
+    for (stop, name) in stops.iter().zip(names).filter(|(_, name)| !name.trim().is_empty()) {
+        let zone = Zone::find(name).ok_or_else(|| Problem::bad_request(message!("input.zone", name)))?;
+        if zone.name() != event_zone.name() {
+            rows.push(json!({ "stop": stop, "zone": zone.name() }));
+        }
+    }
+    Ok(rows)
 }
 
 /// Returns whether names are distinct, and neither empty nor too long.

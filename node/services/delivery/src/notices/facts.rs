@@ -6,6 +6,7 @@ use std::sync::Arc;
 use onsale_api::prices::price_message;
 use onsale_api::sets::set_of;
 use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::inventory::StopTime;
 use onsale_core::order::Order;
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::{Phase, Rejection};
@@ -40,7 +41,9 @@ pub struct Facts {
     pub purchase: Option<Purchase>,
     pub tickets: Vec<TicketFacts>,
     /// The arrival of each trip that has a timetable.
-    pub arrivals_ms: BTreeMap<TicketNumber, u64>,
+    pub arrivals: BTreeMap<TicketNumber, StopTime>,
+    /// The departure of each section in which such a trip begins.
+    pub departures: BTreeMap<u16, StopTime>,
     /// The stage of the group booking that the order belongs to, if any.
     pub group: Option<GroupStage>,
     pub is_rotating_only: bool,
@@ -323,6 +326,9 @@ impl Facts {
             }
             _ => {}
         }
+        let sections = facts.tickets.iter().map(|it| it.ticket.place.section);
+        let sections = sections.chain(facts.own_starts_ms.iter().map(|(section, _)| *section));
+        facts.departures = sections.filter_map(|section| Some((section, sale.departure(section)?))).collect();
         Some(facts)
     }
 
@@ -411,17 +417,11 @@ impl Facts {
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.has_new_seats = sale.moved_ticket_numbers(order.id).is_some();
         self.is_bank_transfer = sale.is_paid_by_transfer(order.id);
-        let arrival = |it: &TicketFacts| Some((it.ticket.number, arrival_ms(sale, &it.ticket)?));
-        self.arrivals_ms = tickets.iter().filter_map(arrival).collect();
+        let arrival = |it: &TicketFacts| Some((it.ticket.number, sale.stop_time(it.ticket.trip?.to)?));
+        self.arrivals = tickets.iter().filter_map(arrival).collect();
         self.tickets = tickets;
         Some(())
     }
-}
-
-fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
-    let line = sale.inventory().line.as_ref()?;
-    let minutes = *line.minutes.get(usize::from(ticket.trip?.to))?;
-    Some(sale.event_starts_ms()?.saturating_add(u64::from(minutes) * 60_000))
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {

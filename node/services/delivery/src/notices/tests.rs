@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::{OrderId, SaleId, SeatRef};
+use onsale_core::inventory::StopTime;
 use onsale_core::ticket::Ticket;
 use onsale_domain::event::policy::RefundTier;
 use onsale_domain::sale::after_sale::{Reversal, ReversalReason};
@@ -510,10 +511,18 @@ fn trip_ends_at_its_arrival() {
     let mut facts = facts(Occasion::Confirmation, 1);
     let terms = Arc::make_mut(&mut facts.tickets[0].terms);
     (terms.own_start_ms, terms.is_timed) = (Some(START_MS), true);
-    facts.arrivals_ms = [(facts.tickets[0].ticket.number, START_MS + 3 * HOUR_MS)].into();
+    let (number, section) = (facts.tickets[0].ticket.number, facts.tickets[0].ticket.place.section);
+    facts.arrivals = [(number, StopTime { at_ms: START_MS + 3 * HOUR_MS, zone: None })].into();
     let email = email_as(Format::Email, &facts);
     assert!(email.text.contains("19:30 – 22:30"), "{}", email.text);
     assert!(calendar(&email).contains("DTEND:20310301T213000Z"));
+
+    let in_zone = |at_ms, zone: &str| StopTime { at_ms, zone: Some(zone.into()) };
+    facts.departures = [(section, in_zone(START_MS, "Europe/London"))].into();
+    facts.arrivals = [(number, in_zone(START_MS + 3 * HOUR_MS, "Europe/Helsinki"))].into();
+    let details = write(&facts, &context(), &recipient("en"), Format::Text).details;
+    assert_eq!(details.dates, ["Saturday, 1 March 2031 at 18:30 (Europe/London) – 23:30 (Europe/Helsinki)"]);
+    assert!(details.short_date.contains("18:30"), "{}", details.short_date);
 }
 
 #[test]

@@ -1,5 +1,7 @@
-//! Formats the dates of an email or SMS in the venue's time zone, and builds its calendar entries.
+//! Formats the dates of an email or SMS in the time zone of the venue or stop, and builds its calendar entries.
 
+use onsale_api::time_zone::Zone;
+use onsale_core::inventory::StopTime;
 use onsale_post::{Calendar, CalendarEntry};
 use onsale_units::calendar;
 use onsale_units::visit::{TicketTimes, Visit};
@@ -9,6 +11,10 @@ use super::facts::{Occasion, Terms, TicketFacts};
 
 /// A ticket with more entry periods than this lists none of them.
 const PERIODS_MAX: usize = 4;
+
+fn own_zone(stop: &StopTime) -> Option<Zone> {
+    Zone::find(stop.zone.as_deref()?)
+}
 
 impl Writer<'_> {
     /// Returns `None` for UTC, which is also the zone of an event that has none. `date` then appends `UTC` to each
@@ -23,9 +29,21 @@ impl Writer<'_> {
         if self.zone_name().is_some() { text } else { text + " UTC" }
     }
 
+    /// Writes a time at a stop. It names the stop's own zone, because the message says that its times are the venue's.
+    fn stop_date(&self, pattern: &str, at_ms: i64, stop_zone: Option<&Zone>) -> String {
+        match stop_zone {
+            Some(zone) => format!("{} ({})", self.language.date(pattern, zone.civil(at_ms)), zone.name()),
+            None => self.date(pattern, at_ms as u64),
+        }
+    }
+
+    fn sentence_pattern(&self) -> &'static str {
+        if self.format.is_sms() { "date.short" } else { "date.long" }
+    }
+
     /// Writes a time for use in a sentence.
     pub(super) fn time(&self, at_ms: u64) -> String {
-        self.date(if self.format.is_sms() { "date.short" } else { "date.long" }, at_ms)
+        self.date(self.sentence_pattern(), at_ms)
     }
 
     /// Writes the deadline of an admitted visitor, which is often minutes away. It names the time zone, because the
@@ -44,12 +62,8 @@ impl Writer<'_> {
         self.date(if day(from_ms) == day(until_ms) { "date.time" } else { pattern }, until_ms)
     }
 
-    fn period(&self, pattern: &str, from_ms: u64, until_ms: Option<u64>) -> String {
-        let from = self.date(pattern, from_ms);
-        match until_ms {
-            Some(until_ms) => format!("{from} – {}", self.period_end(pattern, from_ms, until_ms)),
-            None => from,
-        }
+    fn period(&self, pattern: &str, from_ms: u64, until_ms: u64) -> String {
+        format!("{} – {}", self.date(pattern, from_ms), self.period_end(pattern, from_ms, until_ms))
     }
 
     fn event_visit(&self) -> Visit {
@@ -78,20 +92,38 @@ impl Writer<'_> {
     }
 
     fn extend_to_arrival(&self, visits: &mut [Visit], item: &TicketFacts) {
-        if let Some(arrival_ms) = self.facts.arrivals_ms.get(&item.ticket.number)
+        if let Some(arrival) = self.facts.arrivals.get(&item.ticket.number)
             && let Some(visit) = visits.iter_mut().find(|it| Some(it.starts_ms as u64) == item.terms.own_start_ms)
         {
-            visit.ends_ms = visit.ends_ms.max(*arrival_ms as i64);
+            visit.ends_ms = visit.ends_ms.max(arrival.at_ms as i64);
         }
     }
 
-    pub(super) fn first_start_ms(&self) -> Option<u64> {
-        self.visits().first().map(|it| it.starts_ms as u64)
+    fn departure_zone(&self, visit: &Visit) -> Option<Zone> {
+        own_zone(self.facts.departures.get(&u16::try_from(visit.section?).ok()?)?)
+    }
+
+    fn first_start(&self, pattern: &str) -> String {
+        let write = |visit: &Visit| self.stop_date(pattern, visit.starts_ms, self.departure_zone(visit).as_ref());
+        self.visits().first().map(write).unwrap_or_default()
+    }
+
+    /// Writes the first start for use in a sentence.
+    pub(super) fn start_time(&self) -> String {
+        self.first_start(self.sentence_pattern())
     }
 
     fn visit_text(&self, visit: &Visit) -> String {
-        let end_ms = visit.end_ms().map(|at_ms| at_ms as u64);
-        self.period("date.long", visit.starts_ms as u64, end_ms)
+        let from_zone = self.departure_zone(visit);
+        let from = self.stop_date("date.long", visit.starts_ms, from_zone.as_ref());
+        let Some(ends_ms) = visit.end_ms() else {
+            return from;
+        };
+        let to_zone = self.facts.arrivals.values().find(|it| it.at_ms as i64 == ends_ms).and_then(own_zone);
+        let day = |zone: Option<&Zone>, at_ms| zone.unwrap_or(&self.context.performance.zone).civil(at_ms).date();
+        let is_one_day = day(from_zone.as_ref(), visit.starts_ms) == day(to_zone.as_ref(), ends_ms);
+        let to = self.stop_date(if is_one_day { "date.time" } else { "date.long" }, ends_ms, to_zone.as_ref());
+        format!("{from} – {to}")
     }
 
     pub(super) fn dates(&self) -> Vec<String> {
@@ -105,7 +137,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn short_date(&self) -> String {
-        self.first_start_ms().map(|at_ms| self.date("date.short", at_ms)).unwrap_or_default()
+        self.first_start("date.short")
     }
 
     pub(super) fn entry_times(&self, terms: &Terms) -> String {
@@ -117,7 +149,7 @@ impl Writer<'_> {
         let periods = terms.entry_ms.iter().map(|period| match *period {
             (0, until_ms) => open_ended("ticket.until", until_ms),
             (from_ms, 0) => open_ended("ticket.from", from_ms),
-            (from_ms, until_ms) => self.period("date.short", from_ms, Some(until_ms)),
+            (from_ms, until_ms) => self.period("date.short", from_ms, until_ms),
         });
         self.language.list(&Vec::from_iter(periods))
     }

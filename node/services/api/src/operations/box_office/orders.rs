@@ -197,6 +197,9 @@ pub struct ReceiptLine {
     pub place: String,
     /// The start of the ticket's time slot, trip or day, if it has its own.
     pub starts_at: Option<String>,
+    /// The time zone of the stop where a trip begins, if it is not the event's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
     /// The last time of entry, if the ticket is valid for more than a day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
