@@ -1,11 +1,15 @@
 //! Transport lines: their advertised fares, the local times of their stops, and the way back.
 
+use std::collections::BTreeMap;
+
 use onsale_api::time_zone::Zone;
 use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::client::until;
 use super::matrix::fixture::{TestNode, best_hold};
+use super::shop_calls::{Buyer, filled};
+use super::shop_health::until_health;
 
 /// Opens a ferry without seat numbers, whose list price is 2.50. `line` adds to its stops, fares and deck.
 fn ferry(node: &TestNode, stops: [&str; 3], starts_at: &str, mut line: Value) -> u64 {
@@ -32,6 +36,7 @@ fn line_has_real_fares_and_local_times() {
     let node = TestNode::start_with(|config| config.payment.providers.clear());
     only_real_fares_are_advertised(&node);
     stops_keep_their_times_when_the_clocks_change(&node);
+    shop_warns_of_a_replaced_trip_and_leads_back(&node);
 }
 
 fn only_real_fares_are_advertised(node: &TestNode) {
@@ -72,7 +77,7 @@ fn stops_keep_their_times_when_the_clocks_change(node: &TestNode) {
     let path = format!("/v1/events/{event_id}");
     assert_eq!(timetable(node, event_id), expected("03-27", "03-28", 540));
 
-    let copied = node.post(&format!("{path}/copy"), r#"{"starts_at": "2083-04-03T22:00:00+02:00"}"#);
+    let copied = node.post(&format!("{path}/copy"), r#"{"name": "April", "starts_at": "2083-04-03T22:00"}"#);
     let copy = copied["event_id"].as_u64().unwrap();
     node.admit_all(copy);
     assert_eq!(timetable(node, copy), expected("04-03", "04-04", 600));
@@ -88,4 +93,31 @@ fn stops_keep_their_times_when_the_clocks_change(node: &TestNode) {
     let response: pb::GetTicketsResponse = node.shop_rpc("get_tickets", request).unwrap();
     let ends = [&response.tickets[0].departure, &response.tickets[0].arrival];
     assert_eq!(ends.map(|it| local(it.as_ref().unwrap())), ["2083-10-31 05:00", "2083-10-31 09:00"]);
+}
+
+fn shop_warns_of_a_replaced_trip_and_leads_back(node: &TestNode) {
+    let outward = ferry(node, OUTWARD, "2083-12-01T22:00:00+01:00", night());
+    let times = json!({ "times": ["10:00", "12:00", "15:00"] });
+    let [too_early, back] = ["01", "03"]
+        .map(|day| ferry(node, ["Turku", "Visby", "Kiel"], &format!("2083-12-{day}T10:00:00+01:00"), times.clone()));
+    let mut buyer = Buyer { node, shop: until_health(&node.local, 0, 200, "ok"), cookies: BTreeMap::new() };
+    let (tickets, warning) = (format!("/en/e/{outward}/places"), "Continuing replaces it");
+    let picker = until("tickets are on sale", || {
+        Some(buyer.open(&format!("{tickets}?from=Visby&to=Turku"), "")).filter(|it| it.text().contains("name=\"n."))
+    });
+    let text = picker.text();
+    assert!(text.contains("09:00") && text.contains("local to the stop") && !text.contains(warning), "{text}");
+    let quantity = text[text.find("name=\"n.").unwrap()..].split('"').nth(1).unwrap();
+    let placed = buyer.open(&tickets, &filled(&picker, &[(quantity, "1")]));
+    assert!(buyer.open(&tickets, "").text().contains(warning));
+
+    let basket = placed.header("location");
+    let form = filled(&buyer.open(basket, ""), &[("do", "other-event")]);
+    let leaving = buyer.open(basket, &form);
+    let link = format!("/e/{back}/tickets?from=Turku&amp;to=Visby");
+    let page = until("the return trip is listed", || {
+        Some(buyer.open(leaving.header("location"), "").text()).filter(|it| it.contains(&link))
+    });
+    assert!(page.contains("Turku 10:00 → Visby 12:00"), "{page}");
+    assert!([outward, too_early].iter().all(|id| !page.contains(&format!("/e/{id}/tickets"))), "{page}");
 }

@@ -40,6 +40,8 @@ async function browse(page, { cluster, url }, id) {
   await open(page, (await cluster.call("GET", `/v1/events/${draft}/checklist`)).preview_url);
   const festival = await cluster.event({ plan: "config/plans/festival.toml", prices: "config/prices/festival.toml" });
   await open(page, url(`/e/${festival}/places`));
+  const [plan, prices, policy] = ["plans", "prices", "policies"].map((directory) => `config/${directory}/railway.toml`);
+  await open(page, url(`/e/${await cluster.event({ plan, prices, policy })}/return`));
   const [first] = await cluster.apply(
     cluster.write(`name = "Winter concerts"
       plan = "${source("config/plans/theatre.json")}"

@@ -8,6 +8,7 @@ mod event;
 mod home;
 mod media;
 mod reminder;
+mod return_trip;
 mod search;
 mod search_engines;
 mod shortcuts;
@@ -21,6 +22,7 @@ pub fn routes(routes: &mut Routes) {
     routes.public("/", TtlSecs(10), home::page);
     routes.public("/search", TtlSecs(10), search::page);
     routes.public("/e/{event}", TtlSecs(5), event::page);
+    routes.public("/e/{event}/return", TtlSecs(5), return_trip::page);
     routes.get("/e/{event}/preview/{token}", event::preview);
     routes.public("/e/{event}/event.ics", TtlSecs(5), calendar::event);
     routes.public("/e/{event}/sale.ics", TtlSecs(5), calendar::sale_opening);

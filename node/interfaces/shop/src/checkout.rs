@@ -179,11 +179,15 @@ async fn release(cx: &Context, basket: &Basket) -> Result<(), Error> {
     Ok(())
 }
 
-/// Leads to the organiser's other events. The cookie brings the buyer back to this basket.
+/// Leads to the organiser's other events, or to a trip's return. The cookie brings the buyer back to this basket.
 async fn browse(cx: &Context, basket: &Basket, held: &HeldBasket) -> String {
     // The buyer can still choose in the time that is left.
     let _refusal = change::extend(cx, basket, held).await;
     cookie::write_with_details(cx, cookie::with(cx, basket));
+    if let Some(trip) = held.hold.trip.as_ref().filter(|_| cx.value("do") == "other-event") {
+        let query = encode_query([("from", &trip.from_stop), ("to", &trip.to_stop)]);
+        return cx.url(format!("/e/{}/return?{query}", held.sale.event.event_id));
+    }
     let filter = if cx.value("do") == "other-date" {
         ("series", held.sale.event.series_id.to_string())
     } else {

@@ -125,7 +125,9 @@ async fn page(cx: Context) -> Reply {
     // Nothing was held, so render the page, with the problem if there is one.
     let group = groups::explain(&picker, &inventory).await;
     let links = links(&picker, &inventory).await;
+    let replaces = cx.value("basket").is_empty() && !crate::checkout::held_seats(&cx, event_id).await.is_empty();
     let body = html! {
+        @if replaces { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
         @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
         @if picker.is_referred { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
         (group)

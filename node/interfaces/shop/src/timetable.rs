@@ -8,6 +8,15 @@ use onsale_units::visit::{TicketTimes, Visit};
 use crate::offer::Sale;
 use crate::prelude::*;
 
+/// Returns the positions of a trip's stops, which may be in any case. An empty name is that end of the line.
+pub(crate) fn find_stops(stops: &[String], from: &str, to: &str) -> Option<(usize, usize)> {
+    let find = |name: &str, default: usize| {
+        let typed = name.to_lowercase();
+        if typed.is_empty() { Some(default) } else { stops.iter().position(|stop| stop.to_lowercase() == typed) }
+    };
+    find(from, 0).zip(find(to, stops.len().checked_sub(1)?)).filter(|(from, to)| from < to)
+}
+
 /// Returns the time zone in which to show the time at a stop.
 pub(crate) fn zone<'a>(event: &'a api::Event, stop: &'a api::StopTime) -> &'a str {
     if stop.time_zone.is_empty() { &event.time_zone } else { &stop.time_zone }

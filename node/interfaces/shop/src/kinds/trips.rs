@@ -3,13 +3,8 @@
 use super::visit::{PickerRequest, STICKY_PARAMS};
 use crate::prelude::*;
 
-/// Returns the positions of the chosen stops. The default is the whole line.
 fn chosen_stops(cx: &Context, line: &api::GetInventoryResponse) -> Option<(usize, usize)> {
-    let find = |field: &str, default: usize| {
-        let typed = cx.value(field).to_lowercase();
-        if typed.is_empty() { Some(default) } else { line.stops.iter().position(|stop| stop.to_lowercase() == typed) }
-    };
-    find("from", 0).zip(find("to", line.stops.len().checked_sub(1)?)).filter(|(from, to)| from < to)
+    crate::timetable::find_stops(&line.stops, cx.value("from"), cx.value("to"))
 }
 
 pub fn chosen(cx: &Context, line: &api::GetInventoryResponse) -> Option<api::Trip> {

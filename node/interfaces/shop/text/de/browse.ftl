@@ -2,6 +2,11 @@
 
 shop-browse-see_all = Alle anzeigen
 shop-browse-all_events = Alle Veranstaltungen anzeigen
+shop-browse-return-title = Rückfahrt von { $from } nach { $to }
+shop-browse-return-day = Frühester Tag
+shop-browse-return-show = Abfahrten anzeigen
+shop-browse-return-none = Für diese Haltestellen und Tage ist keine Rückfahrt im Verkauf.
+shop-browse-return-other = Andere Fahrt wählen
 shop-browse-more_dates =
     { $n ->
         [one] { $n } weiterer Termin

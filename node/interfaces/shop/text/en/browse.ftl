@@ -1,5 +1,10 @@
 shop-browse-see_all = See all
 shop-browse-all_events = Show all events
+shop-browse-return-title = Return from { $from } to { $to }
+shop-browse-return-day = Earliest day
+shop-browse-return-show = Show departures
+shop-browse-return-none = No return trip is on sale for these stops and dates.
+shop-browse-return-other = Choose another trip
 shop-browse-more_dates =
     { $n ->
         [one] { $n } more date

@@ -2,6 +2,11 @@
 
 shop-browse-see_all = Ver todo
 shop-browse-all_events = Ver todos los eventos
+shop-browse-return-title = Vuelta de { $from } a { $to }
+shop-browse-return-day = A partir del día
+shop-browse-return-show = Mostrar salidas
+shop-browse-return-none = No hay ninguna vuelta a la venta para estas paradas y fechas.
+shop-browse-return-other = Elegir otro viaje
 shop-browse-more_dates =
     { $n ->
         [one] { $n } fecha más

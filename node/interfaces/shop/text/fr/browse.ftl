@@ -2,6 +2,11 @@
 
 shop-browse-see_all = Tout voir
 shop-browse-all_events = Afficher tous les événements
+shop-browse-return-title = Retour de { $from } à { $to }
+shop-browse-return-day = À partir du
+shop-browse-return-show = Afficher les départs
+shop-browse-return-none = Aucun retour n’est en vente pour ces arrêts et ces dates.
+shop-browse-return-other = Choisir un autre trajet
 shop-browse-more_dates =
     { $n ->
         [one] { $n } autre date

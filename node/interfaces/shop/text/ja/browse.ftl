@@ -2,6 +2,11 @@
 
 shop-browse-see_all = すべて見る
 shop-browse-all_events = すべてのイベントを表示
+shop-browse-return-title = { $from }から{ $to }への復路
+shop-browse-return-day = この日以降
+shop-browse-return-show = 便を表示
+shop-browse-return-none = この区間と日付で販売中の復路はありません。
+shop-browse-return-other = 別の便を選ぶ
 shop-browse-more_dates = ほか{ $n }日程
 shop-browse-home-title = 次のイベントを見つけよう
 shop-browse-home-lead = 表示価格はすべて手数料込み。会員登録は不要です。

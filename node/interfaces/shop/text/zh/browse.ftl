@@ -1,5 +1,10 @@
 shop-browse-see_all = 查看全部
 shop-browse-all_events = 查看全部活动
+shop-browse-return-title = 从{ $from }到{ $to }的返程
+shop-browse-return-day = 最早日期
+shop-browse-return-show = 显示班次
+shop-browse-return-none = 这些车站和日期暂无在售的返程。
+shop-browse-return-other = 选择其他行程
 shop-browse-more_dates = 另有 { $n } 场
 shop-browse-home-title = 发现下一场精彩
 shop-browse-home-lead = 所见价格已含全部费用，无需注册即可购票。

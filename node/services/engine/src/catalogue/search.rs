@@ -36,6 +36,8 @@ pub struct Search {
     distances: BTreeMap<SaleId, usize>,
     kind: Option<text::Names>,
     place: text::Search,
+    /// The first and the last stop of a trip, in lower case.
+    trip: Option<[String; 2]>,
     starts_ms: Option<RangeInclusive<i64>>,
     /// The currency, and the range in its minor units.
     price: Option<(String, RangeInclusive<i64>)>,
@@ -79,6 +81,7 @@ impl Search {
             organiser,
             sale_kinds,
             all_sale_kinds,
+            trip,
             // The caller decides which events are visible.
             include_test_events: _,
             one_per_series: _,
@@ -112,6 +115,10 @@ impl Search {
         if kinds.is_empty() && words.trim().is_empty() && event_ids.is_empty() {
             kinds.push(SaleKind::Event);
         }
+        let trip = trip.as_ref().map(|trip| [&trip.from_stop, &trip.to_stop]);
+        if trip.iter().flatten().any(|stop| stop.len() > NAME_BYTES_MAX) {
+            return Err(InvalidField("trip", onsale_units::message!("input.bytes", NAME_BYTES_MAX)));
+        }
         let currency = currency.trim().to_uppercase();
         if currency.is_empty() && price_least.or(*price_most).is_some() {
             return Err(InvalidField("currency", "is required when filtering by price".into()));
@@ -132,6 +139,7 @@ impl Search {
             distances: BTreeMap::new(),
             kind: (!kind.trim().is_empty()).then(|| text::Names::new([kind])),
             place: text::Search::new(place),
+            trip: trip.map(|ends| ends.map(|stop| stop.trim().to_lowercase())),
             starts_ms: (*from_ms != 0 || *until_ms != 0).then_some(*from_ms..=last_ms),
             price: (!currency.is_empty()).then_some((currency, price_range)),
             order: EventOrder::try_from(*order)
@@ -250,7 +258,7 @@ impl Search {
             })
     }
 
-    /// Applies the filters on price and sale phase. The sort orders `Hot` and `Upcoming` also act as filters.
+    /// Applies the filters on price, trip and phase. The sort orders `Hot` and `Upcoming` also act as filters.
     pub(crate) fn matches_summary(&self, summary: Option<&SaleSummary>) -> bool {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
             let prices = summary.and_then(|summary| summary.prices.as_ref());
@@ -261,9 +269,15 @@ impl Search {
                     && prices.all_in_most >= *range.start()
             })
         });
+        let makes_trip = self.trip.as_ref().is_none_or(|ends| {
+            // The search for the last stop continues after the first.
+            let mut stops = summary.into_iter().flat_map(|summary| &summary.stops);
+            ends.iter().all(|end| stops.any(|stop| stop.to_lowercase() == *end))
+        });
         let live = summary.filter(|summary| !summary.cancelled);
         let has_ended = summary.is_some_and(|summary| summary.cancelled || summary.phase == EventPhase::Closed);
         is_affordable
+            && makes_trip
             && (self.current_ms.is_none() || !has_ended)
             && match self.order {
                 EventOrder::Hot => live.is_some_and(|summary| match summary.phase {
@@ -332,7 +346,7 @@ mod tests {
     use std::sync::Arc;
 
     use onsale_log::v1::{ListedText, PutListing};
-    use onsale_proto::channel::v1::PriceRange;
+    use onsale_proto::channel::v1::{PriceRange, Trip};
 
     use super::*;
 
@@ -405,6 +419,16 @@ mod tests {
         assert_eq!(find(|it| (it.from_ms, it.until_ms) = (100, 300)), Ok(vec![2, 4]));
         assert_eq!(find(|it| (it.currency, it.price_most) = ("eur".into(), Some(40))), Ok(vec![2, 1]));
         assert_eq!(find(|it| (it.currency, it.price_least) = ("EUR".into(), Some(61))), Ok(vec![1]));
+    }
+
+    #[test]
+    fn trip_matches_only_in_the_direction_of_travel() {
+        let line = SaleSummary { stops: ["Kiel", "Visby", "Turku"].map(String::from).into(), ..SaleSummary::default() };
+        for (from, to, matches) in [("kiel", "TURKU", true), ("Turku", "Kiel", false), ("Kiel", "Kiel", false)] {
+            let trip = Some(Trip { from_stop: from.into(), to_stop: to.into() });
+            let search = Search::parse(&SearchEventsRequest { trip, ..SearchEventsRequest::default() }, 0).unwrap();
+            assert_eq!([Some(&line), None].map(|it| search.matches_summary(it)), [matches, false], "{from} to {to}");
+        }
     }
 
     #[test]
