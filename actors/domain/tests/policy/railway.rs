@@ -3,11 +3,17 @@
 //! `BasketItem::Seats` takes a section and a range of seats, `Best` asks for the best adjacent seats, and `Split` lets
 //! a party sit apart. A *batch* limits the sale of some sections by channel or count. Fares are in units of 600 cents.
 
+use std::sync::Arc;
+
+use onsale_core::inventory::Line;
 use onsale_core::orders::Deal;
 use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection::*;
 use onsale_core::rules::SaleRules;
-use onsale_domain::command::Command;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::directory::NewSchedule;
+use onsale_domain::event::policy::Policy;
+use onsale_domain::event::schedule::Schedule;
 
 use crate::policy::test_event::{BasketItem, TestEvent, file};
 
@@ -150,4 +156,26 @@ fn trip_is_not_sold_after_its_departure() {
     event.now_ms = event.sale.event_starts_ms().unwrap() + 60_000;
     assert_eq!(travel(&mut event, (0, 3), best(1)), Err(SectionNotOnSale { section: 0, from_ms: 0 }));
     assert!(travel(&mut event, (1, 3), best(2)).is_ok());
+}
+
+#[test]
+fn new_date_changes_only_the_stop_times_of_a_line_and_only_from_level_5() {
+    let (sketch, policy) = (file("plans", "railway"), file("policies", "railway"));
+    for (level, expected, minutes) in [(4, Err(RulesInvalid), 391), (5, Ok(()), 451)] {
+        let now = "2083-03-01T00:00Z";
+        let mut event = TestEvent::at_level(level, "railway", &sketch, &policy, SaleRules::default(), now).open();
+        travel(&mut event, (0, 6), best(1)).unwrap();
+        let starts_ms = event.sale.event_starts_ms().unwrap();
+        let mut reschedule = |change: fn(&mut Line)| {
+            let mut policy = Policy::clone(event.sale.policy());
+            change(policy.inventory.line.as_mut().unwrap());
+            let schedule = Schedule { starts_at_ms: Some(starts_ms), ..Schedule::default() };
+            let mut new = Box::new(NewSchedule { schedule, policy: Some(Arc::new(policy)), ..NewSchedule::default() });
+            new.entry.details = Arc::new(vec![1]);
+            event.apply(Service::Reschedule { new }).map(drop)
+        };
+        assert_eq!(reschedule(|line| line.fares[0][0] += 1), Err(RulesInvalid), "level {level}");
+        assert_eq!(reschedule(|line| line.minutes[6] += 60), expected, "level {level}");
+        assert_eq!(event.sale.stop_time(6).unwrap().at_ms, starts_ms + minutes * 60_000, "level {level}");
+    }
 }

@@ -67,6 +67,11 @@ impl TestEvent {
 
     /// Creates a sale with the prices of example `name`, and a custom policy and sketch (a seating plan in TOML).
     pub fn new(name: &str, sketch: &str, policy: &str, rules: SaleRules, now: &str) -> TestEvent {
+        TestEvent::at_level(NEWEST_LEVEL, name, sketch, policy, rules, now)
+    }
+
+    /// Like `new`, with a given log level.
+    pub fn at_level(level: u32, name: &str, sketch: &str, policy: &str, rules: SaleRules, now: &str) -> TestEvent {
         let document = onsale_plan::to_plan_json(sketch.into()).unwrap();
         let onsale_plan::Imported { venue, seat_map: map, .. } =
             onsale_plan::read(&document, &onsale_plan::Options::default()).unwrap();
@@ -86,7 +91,7 @@ impl TestEvent {
             starts_at_ms: at("2083-07-09T12:00+02:00"),
             ..PolicyContext::default()
         };
-        let sale = Sale::new(&venue, rules, 1, NEWEST_LEVEL).unwrap();
+        let sale = Sale::new(&venue, rules, 1, level).unwrap();
         let mut event = TestEvent {
             sale,
             now_ms: at(now),
