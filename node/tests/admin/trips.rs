@@ -10,18 +10,27 @@ use super::client::until;
 use super::matrix::fixture::{TestNode, best_hold};
 use super::shop_calls::{Buyer, filled};
 use super::shop_health::until_health;
+use crate::released::fixture::Fixture;
+use crate::released::http::HttpClient;
+use crate::released::release::V0_4;
+use crate::released::step::Step;
 
-/// Opens a ferry without seat numbers, whose list price is 2.50. `line` adds to its stops, fares and deck.
-fn ferry(node: &TestNode, stops: [&str; 3], starts_at: &str, mut line: Value) -> u64 {
+/// Describes a ferry without seat numbers, whose list price is 2.50. `line` adds to its stops, fares and deck.
+fn new_ferry(stops: [&str; 3], starts_at: &str, mut line: Value) -> Value {
     line["stops"] = json!(stops);
     line["fares"] = json!([["10", "20"], ["12.50"]]);
     line["percents"] = json!({ "child": 50 });
     line["vehicles"] = json!([{ "name": "Deck", "capacity": 8 }]);
     let name = format!("Ferry from {} on {starts_at}", stops[0]);
-    let body = json!({
+    json!({
         "event": { "name": name, "time_zone": "Europe/Berlin", "test_mode": true, "starts_at": starts_at },
         "edits": { "currency": "EUR", "types": [{ "id": "adult" }, { "id": "child" }], "line": line },
-    });
+    })
+}
+
+/// Creates and opens a `new_ferry`.
+fn ferry(node: &TestNode, stops: [&str; 3], starts_at: &str, line: Value) -> u64 {
+    let body = new_ferry(stops, starts_at, line);
     let event_id = node.post("/v1/events-from-products", &body.to_string())["event_id"].as_u64().unwrap();
     node.admit_all(event_id);
     node.post(&format!("/v1/events/{event_id}/open"), "");
@@ -80,6 +89,7 @@ fn stops_keep_their_times_when_the_clocks_change(node: &TestNode) {
     let copied = node.post(&format!("{path}/copy"), r#"{"name": "April", "starts_at": "2083-04-03T22:00"}"#);
     let copy = copied["event_id"].as_u64().unwrap();
     node.admit_all(copy);
+    node.post(&format!("/v1/events/{copy}/open"), "");
     assert_eq!(timetable(node, copy), expected("04-03", "04-04", 600));
 
     // Visby's leg is the deck's second section.
@@ -120,4 +130,42 @@ fn shop_warns_of_a_replaced_trip_and_leads_back(node: &TestNode) {
     });
     assert!(page.contains("Turku 10:00 → Visby 12:00"), "{page}");
     assert!([outward, too_early].iter().all(|id| !page.contains(&format!("/e/{id}/tickets"))), "{page}");
+}
+
+/// Below log level 5, a departure that moves keeps its running times, as it did in release 0.4.
+#[test]
+fn upgrade_corrects_the_stop_times_of_existing_departures() {
+    let mut cluster = Fixture::start(V0_4, "one-node");
+    let http = HttpClient::new(&cluster.local().nodes()[0].http_address);
+    let key = cluster.local().operator_key().to_owned();
+    let call = |method: &str, path: &str, body: Value| {
+        let reply = http.call(&key, method, path, body.to_string().as_bytes());
+        assert!(reply.status < 300, "{method} {path}: {}", reply.json());
+        reply.json()
+    };
+    let [ordinary, spring] = ["13", "20"].map(|day| {
+        let times = json!({ "times": ["22:00", "05:00", "07:00"] });
+        let body = new_ferry(OUTWARD, &format!("2083-03-{day}T22:00:00+01:00"), times);
+        let event_id = call("POST", "/v1/events-from-products", body)["event_id"].as_u64().unwrap();
+        call("PUT", &format!("/v1/events/{event_id}/sellers"), json!({ "invited_only": false }));
+        call("POST", &format!("/v1/events/{event_id}/open"), json!({}));
+        event_id
+    });
+    call("PATCH", &format!("/v1/events/{spring}"), json!({ "starts_at": "2083-03-27T22:00:00+01:00" }));
+    let has_minutes = |event_id: u64, minutes: [u32; 3]| Step {
+        rpc: "SeatsService/GetInventory".into(),
+        body: json!({ "event_id": event_id }),
+        until: [("/stop_minutes".into(), json!(minutes))].into(),
+        ..Step::default()
+    };
+    cluster.player.play(&has_minutes(spring, [0, 420, 540]));
+
+    let preview = cluster.player.play(&Step { ctl: "upgrade finish --dry-run".into(), ..Step::default() }).unwrap();
+    let events = preview.body["events"].as_array().unwrap().iter();
+    let retimed = events.filter(|event| event["changes"].to_string().contains("LocalStopTimes"));
+    assert_eq!(Vec::from_iter(retimed.map(|event| event["event_id"].as_u64())), [Some(spring)]);
+
+    cluster.finish_upgrade();
+    cluster.player.play(&has_minutes(spring, [0, 360, 480]));
+    cluster.player.play(&has_minutes(ordinary, [0, 420, 540]));
 }

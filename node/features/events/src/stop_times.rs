@@ -18,10 +18,25 @@ fn has_timetable(policy: &Policy) -> bool {
 }
 
 impl EventAdmin {
+    fn has_local_stop_times(&self) -> bool {
+        Feature::LocalStopTimes.is_active_at(self.node.map().log_level())
+    }
+
+    /// Asks no other node, and neither loads an archived event nor keeps an idle one in memory.
+    async fn has_stale_stop_times(&self, event_id: SaleId) -> Answer<bool> {
+        let replica = self.node.replica(event_id)?;
+        let read = replica.read_or_cached(
+            |sale, _| has_timetable(sale.policy()).then(|| Arc::clone(sale.policy())),
+            |_: &ArchiveSummary| Some(None),
+        );
+        let Some(stored) = read.await.map_err(|failure| self.node.read_failed(failure))? else { return Ok(false) };
+        let entry = self.node.event_entry(event_id)?;
+        Ok(self.with_stop_times(&entry, Arc::clone(&stored)).await? != stored)
+    }
+
     /// Returns the policy with the stop times for the start and the time zone of `entry`.
     pub(crate) async fn with_stop_times(&self, entry: &SaleEntry, policy: Arc<Policy>) -> Answer<Arc<Policy>> {
-        let is_active = Feature::LocalStopTimes.is_active_at(self.node.map().log_level());
-        if !is_active || entry.starts_at_ms <= 0 || !has_timetable(&policy) {
+        if !self.has_local_stop_times() || entry.starts_at_ms <= 0 || !has_timetable(&policy) {
             return Ok(policy);
         }
         let (starts_ms, zone) = (entry.starts_at_ms.unsigned_abs(), self.node.zone_of(entry).unwrap_or_default());
@@ -33,11 +48,11 @@ impl EventAdmin {
     /// not load an archived event. The caller holds the event's lock.
     pub fn sync_stop_times(&self, event_id: SaleId) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
-            let replica = self.node.replica(event_id)?;
-            let read = replica.read_or_cached(|sale, _| has_timetable(sale.policy()), |_: &ArchiveSummary| Some(false));
-            if !read.await.map_err(|failure| self.node.read_failed(failure))? {
+            if !self.has_local_stop_times() || !self.has_stale_stop_times(event_id).await? {
                 return Ok(());
             }
+            // A new leader may not know the last change of zone or date yet, and must not undo it.
+            self.await_latest_map().await?;
             self.flush_schedule(event_id).await?;
             let read = self.node.query(event_id, |sale, _| (Arc::clone(sale.policy()), sale.options().clone()));
             let ((stored, options), entry) = (read.await?, self.node.event_entry(event_id)?);

@@ -60,8 +60,9 @@ impl PlatformAdmin {
                         self.adopt_level(&sale).await?;
                         self.events.sync_kind(sale.id()).await?;
                         self.close_empty_conditions(sale.id()).await?;
-                        self.correct_stop_times(sale.id()).await?;
-                        self.money.record_earlier_holders(sale.id()).await
+                        // Either may keep failing, which must not hold up the other.
+                        let corrected = self.correct_stop_times(sale.id()).await;
+                        self.money.record_earlier_holders(sale.id()).await.and(corrected)
                     };
                     is_done = matches!(timeout(INTERVAL, jobs).await, Ok(Ok(())));
                 }
