@@ -151,6 +151,7 @@ features! {
     5 PartialDisputes "A dispute that is lost in part leaves used and final tickets valid, and the rest of their payment is kept.";
     5 ProviderComparison "Payments are compared with their providers, which supply lost refunds and Connect fees.";
     5 OrganiserTax "The tax on an organiser's sales is part of its payout, and closed periods keep theirs.";
+    5 OrganiserCountry "An organiser's profile can name its country.";
     5 GiftOrResale "A ticket is not resold while it is offered as a gift, and offering it as one withdraws its resale.";
     5 RepeatedGoodwill "A goodwill refund is refused if its order got the same amount within a day, unless that is meant.";
     5 ExchangeAtPublicPrice "An exchange for named seats gets the discounts that are open to every new buyer.";

@@ -67,6 +67,9 @@ pub struct Changes {
     /// The postal address.
     #[arg(long)]
     address: Option<String>,
+    /// The seller's country, such as DE. Defaults to that of the address or the VAT number.
+    #[arg(long, value_name = "CODE")]
+    country: Option<String>,
     /// The VAT number for invoices.
     #[arg(long)]
     vat_number: Option<String>,
@@ -146,6 +149,7 @@ fn set(client: &Client, changes: Changes) -> Result<Output> {
         (&mut profile.phone, changes.phone),
         (&mut profile.website, changes.website),
         (&mut profile.address, changes.address),
+        (&mut profile.country, changes.country),
         (&mut profile.vat_number, changes.vat_number),
         (&mut text.message, changes.message),
         (&mut text.footer, changes.footer),
@@ -198,6 +202,7 @@ fn render(profile: &Profile) -> Result<Output> {
     row("phone", &profile.phone);
     row("website", &profile.website);
     row("address", &profile.address);
+    row("country", &profile.country);
     row("VAT number", &profile.vat_number);
     for (language, text) in &profile.texts {
         row(&format!("message ({language})"), &text.message);

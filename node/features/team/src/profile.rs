@@ -6,6 +6,7 @@ use onsale_api::call::Answer;
 use onsale_api::operations::team::profile::{GetOfferedLanguages, GetProfile, SetOfferedLanguages, SetProfile};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::profile::{AvailableLanguage, OfferedLanguages, Profile};
+use onsale_core::features::Feature;
 use onsale_log::v1::OfferLanguages;
 use onsale_log::v1::map_change::Change;
 use onsale_tickets::pdf::Logo;
@@ -28,6 +29,9 @@ impl TeamAdmin {
 
     async fn set_profile(&self, call: &Call, SetProfile { query, body }: SetProfile) -> Answer<Profile> {
         let put = body.into_stored(organiser(query.organiser, &call.caller)?.unwrap_or_default())?;
+        if !put.country.is_empty() {
+            self.node.require_level(Feature::OrganiserCountry.level())?;
+        }
         if !put.logo_id.is_empty() {
             let logo = self.find_upload(&put.logo_id, &call.caller).ok();
             let logo = logo.filter(|logo| logo.organiser == put.organiser).ok_or_else(|| {

@@ -3,6 +3,7 @@
 
 pub mod calendar;
 pub mod color;
+pub mod country;
 pub mod currency;
 pub mod duration;
 pub mod email;

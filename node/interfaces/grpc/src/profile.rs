@@ -31,6 +31,7 @@ pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfi
         phone: profile.phone,
         website: profile.website,
         address: profile.address,
+        country: profile.country.map(|country| country.code().to_owned()).unwrap_or_default(),
         vat_number: profile.vat_number,
     })
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_log::v1 as pb;
+use onsale_units::country::Country;
 use prost::Message as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -37,6 +38,9 @@ pub struct Profile {
     pub website: String,
     /// The postal address, in up to 6 lines and 300 characters.
     pub address: String,
+    /// The seller's country as an ISO 3166-1 code, such as `DE`, from which its legal duties follow. Defaults to the
+    /// country that ends `address`, or else to that of `vat_number`.
+    pub country: String,
     pub vat_number: String,
     /// The organiser's own words by language tag, such as `en` or `zh`.
     pub texts: BTreeMap<String, ProfileText>,
@@ -111,6 +115,7 @@ impl Profile {
             phone: single_line("phone", &self.phone)?,
             website: parse_website(&single_line("website", &self.website)?)?,
             address: multiline("address", &self.address, 6, 300)?,
+            country: parse_country(&single_line("country", &self.country)?)?,
             vat_number: single_line("vat_number", &self.vat_number)?,
             texts: texts.into_values().collect(),
             languages: Vec::new(),
@@ -137,6 +142,7 @@ impl From<pb::PutProfile> for Profile {
             phone: stored.phone,
             website: stored.website,
             address: stored.address,
+            country: stored.country,
             vat_number: stored.vat_number,
             texts: texts.collect(),
         }
@@ -157,6 +163,14 @@ fn multiline(field: &str, value: &str, lines_max: usize, characters_max: usize) 
         return Ok(value);
     };
     invalid(format!("{field}: {detail}"))
+}
+
+fn parse_country(input: &str) -> Result<String, Problem> {
+    match Country::parse(input) {
+        Some(country) => Ok(country.code().to_owned()),
+        None if input.is_empty() => Ok(String::new()),
+        None => invalid(format!("country: {input:?} is not a valid ISO 3166-1 code, such as DE")),
+    }
 }
 
 /// Reads three or six hexadecimal digits, with or without `#`.
@@ -211,6 +225,7 @@ mod tests {
         let profile = read(json!({ "colour": " F0a", "texts": { "en": { "terms": "No dogs." } } })).unwrap();
         assert_eq!(profile.color, "#ff00aa");
         assert_eq!(profile.texts["en"].terms, "No dogs.");
+        assert_eq!(read(json!({ "country": " de" })).unwrap().country, "DE");
     }
 
     #[test]
@@ -218,6 +233,7 @@ mod tests {
         for (field, value) in [
             ("name", json!("Opera\r\nBcc: a@example.org")),
             ("color", json!("#fff;}")),
+            ("country", json!("EU")),
             ("email", json!("box office")),
             ("website", json!("javascript:alert(1)")),
             ("website", json!("ftp://example.org")),

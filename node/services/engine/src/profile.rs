@@ -2,6 +2,7 @@
 
 use onsale_log::v1::{ProfileText, PutUpload};
 use onsale_map::Map;
+use onsale_units::country::Country;
 
 /// Any field may be empty.
 #[derive(Clone, Debug, Default)]
@@ -12,6 +13,8 @@ pub struct Profile {
     pub phone: String,
     pub website: String,
     pub address: String,
+    /// The chosen country, or else the one that the address or the VAT number names.
+    pub country: Option<Country>,
     pub vat_number: String,
     pub logo: Option<PutUpload>,
     texts: Vec<ProfileText>,
@@ -34,6 +37,7 @@ impl Profile {
             email: stored.email,
             phone: stored.phone,
             website: stored.website,
+            country: Country::of_seller(&stored.country, &stored.address, &stored.vat_number),
             address: stored.address,
             vat_number: stored.vat_number,
             logo: map.upload_entry(&stored.logo_id).cloned(),

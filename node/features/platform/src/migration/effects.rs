@@ -34,7 +34,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
     match feature {
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | RecordMarks | AuditLog | Moves | Sites | AbridgedPriceLists | LedgerDigest | Protocol
-        | Organisers | Customers | StableMessageIds | AccountHolders => vec![],
+        | Organisers | Customers | StableMessageIds | AccountHolders | OrganiserCountry => vec![],
         // They make a difference only in a later move, deletion, dispute, change of date or jump of the clock.
         PastPeriods | DisputeSequence | DisputedPremiums | AwaitedBuyers | ProvisionalTime => vec![],
         // Additions, which do nothing until somebody uses them.

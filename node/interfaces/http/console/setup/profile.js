@@ -3,9 +3,9 @@
 import { get, send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
 import { panel, segmented } from "../components.js";
-import { bar, button, field, fill, h, input, mutedText, values } from "../dom.js";
+import { bar, button, field, fill, h, input, mutedText, select, values } from "../dom.js";
 import { icon } from "../icons.js";
-import { t } from "../text.js";
+import { language, t } from "../text.js";
 import { languageName, writingLanguages } from "./languages.js";
 
 /** @typedef {import("../pages/settings.js").Settings} Settings */
@@ -173,6 +173,21 @@ export async function brandingForm(settings) {
   );
 }
 
+/** Codes that browsers name, but that ISO 3166-1 does not assign to a country. */
+const OTHER_REGIONS = "AC CP CQ DG EA EU EZ IC QO TA UN XA XB ZZ".split(" ");
+
+/** @returns {[string, string][]} Each country's code and name, sorted by name. */
+function countries() {
+  const names = new Intl.DisplayNames(language, { type: "region", fallback: "none" });
+  const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+  return letters
+    .flatMap((first) => letters.map((second) => first + second))
+    .filter((code) => !OTHER_REGIONS.includes(code) && new Intl.Locale(`und-${code}`).region === code)
+    .map((code) => /** @type {[string, string]} */ ([code, names.of(code) ?? ""]))
+    .filter(([, name]) => name)
+    .sort(([, a], [, b]) => a.localeCompare(b, language));
+}
+
 /** @param {Settings} settings */
 export async function legalForm(settings) {
   const profile = await get(`/v1/profile${settings.query}`, settings.page.signal);
@@ -188,6 +203,11 @@ export async function legalForm(settings) {
         field(
           t("profile.address"),
           h("textarea", { name: "address", class: "prose", rows: 3, maxlength: 300 }, profile.address),
+        ),
+        field(
+          t("profile.country"),
+          select({ name: "country" }, [["", t("profile.country.automatic")], ...countries()], profile.country),
+          t("profile.country.hint"),
         ),
         h("div", { class: "pair" }, textField("email", "email"), textField("phone", "tel")),
         h("div", { class: "pair" }, textField("website"), textField("vat_number")),
