@@ -119,6 +119,8 @@ impl Profile {
             vat_number: single_line("vat_number", &self.vat_number)?,
             texts: texts.into_values().collect(),
             languages: Vec::new(),
+            changed_at_ms: 0,
+            earlier_terms: Vec::new(),
         };
         if stored.encoded_len() > PROFILE_BYTES_MAX {
             let detail = "a profile must not exceed 200,000 bytes in total: shorten its texts";

@@ -1,8 +1,12 @@
 //! An organiser as buyers see it, read from the cluster map.
 
-use onsale_log::v1::{ProfileText, PutUpload};
+pub mod terms;
+
+use onsale_log::v1::{ProfileText, PutProfile, PutUpload};
 use onsale_map::Map;
 use onsale_units::country::Country;
+
+use self::terms::TermsHistory;
 
 /// Any field may be empty.
 #[derive(Clone, Debug, Default)]
@@ -17,6 +21,7 @@ pub struct Profile {
     pub country: Option<Country>,
     pub vat_number: String,
     pub logo: Option<PutUpload>,
+    pub terms: TermsHistory,
     texts: Vec<ProfileText>,
 }
 
@@ -30,18 +35,20 @@ impl Profile {
 
     /// Works like `of`, but does not read the logo's file.
     pub fn listed(map: &Map, organiser: &str) -> Profile {
-        let stored = map.profile(organiser).cloned().unwrap_or_default();
+        let empty = PutProfile::default();
+        let stored = map.profile(organiser).unwrap_or(&empty);
         Profile {
-            name: if stored.name.is_empty() { organiser.to_owned() } else { stored.name },
-            color: stored.color,
-            email: stored.email,
-            phone: stored.phone,
-            website: stored.website,
+            name: if stored.name.is_empty() { organiser.to_owned() } else { stored.name.clone() },
+            color: stored.color.clone(),
+            email: stored.email.clone(),
+            phone: stored.phone.clone(),
+            website: stored.website.clone(),
             country: Country::of_seller(&stored.country, &stored.address, &stored.vat_number),
-            address: stored.address,
-            vat_number: stored.vat_number,
+            address: stored.address.clone(),
+            vat_number: stored.vat_number.clone(),
             logo: map.upload_entry(&stored.logo_id).cloned(),
-            texts: stored.texts,
+            terms: TermsHistory::of(map, organiser),
+            texts: stored.texts.clone(),
         }
     }
 
@@ -55,16 +62,20 @@ impl Profile {
 
     /// Returns a text in the language whose tag best matches the buyer's, falling back to English, then to any.
     pub fn text(&self, language: &str, field: fn(&ProfileText) -> &str) -> &str {
-        let shared_subtags = |wanted: &str, tag: &str| {
-            let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
-            parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
-        };
-        // `max_by_key` returns the last of equal items, so reversing prefers `zh` to `zh-hant`.
-        let candidates = self.texts.iter().rev().filter(|it| !field(it).is_empty());
-        let score = |tag: &str| (shared_subtags(language, tag), shared_subtags("en", tag));
-        let best = candidates.max_by_key(|text| score(&text.language));
-        best.map_or("", field)
+        nearest_text(&self.texts, language, field)
     }
+}
+
+fn nearest_text<'a>(texts: &'a [ProfileText], language: &str, field: fn(&ProfileText) -> &str) -> &'a str {
+    let shared_subtags = |wanted: &str, tag: &str| {
+        let parts = wanted.trim().split(['-', '_']).zip(tag.split('-'));
+        parts.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count()
+    };
+    // `max_by_key` returns the last of equal items, so reversing prefers `zh` to `zh-hant`.
+    let candidates = texts.iter().rev().filter(|it| !field(it).is_empty());
+    let score = |tag: &str| (shared_subtags(language, tag), shared_subtags("en", tag));
+    let best = candidates.max_by_key(|text| score(&text.language));
+    best.map_or("", field)
 }
 
 #[cfg(test)]
