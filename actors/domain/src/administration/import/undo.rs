@@ -51,7 +51,7 @@ impl Part for Undo {
         let Some(mut record) = sale.commitments().live_import(self.id).cloned() else { return };
         let mut envelopes = Vec::new();
         for order in &record.orders {
-            envelopes.extend(sale.withdraw_order(*order, cx.changes));
+            envelopes.extend(sale.remove_imported_order(*order, cx.changes));
         }
         if !envelopes.is_empty() {
             sale.vault.erase_and_count(&envelopes);
@@ -130,7 +130,7 @@ impl Sale {
     }
 
     /// Ends an imported order, and returns the numbers of the envelopes to erase.
-    fn withdraw_order(&mut self, order: OrderId, changes: &mut Vec<Change>) -> Vec<u32> {
+    fn remove_imported_order(&mut self, order: OrderId, changes: &mut Vec<Change>) -> Vec<u32> {
         let mut envelopes = Vec::new();
         if self.ticket_book().is_used(order) {
             // A refund by staff or an offline scan has arrived since the vote. It stays on record.
