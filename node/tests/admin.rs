@@ -72,6 +72,7 @@ mod till;
 mod top;
 mod trips;
 mod upgrade;
+mod withdrawal;
 
 use std::sync::LazyLock;
 

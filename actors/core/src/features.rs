@@ -152,6 +152,8 @@ features! {
     5 ProviderComparison "Payments are compared with their providers, which supply lost refunds and Connect fees.";
     5 OrganiserTax "The tax on an organiser's sales is part of its payout, and closed periods keep theirs.";
     5 OrganiserCountry "An organiser's profile can name its country.";
+    5 AcceptedTerms "A profile keeps its earlier terms of sale, for the confirmations of those who accepted them.";
+    5 Withdrawals "In the European Economic Area, the online buyer of a membership or a gift card can withdraw for 14 days.";
     5 GiftOrResale "A ticket is not resold while it is offered as a gift, and offering it as one withdraws its resale.";
     5 RepeatedGoodwill "A goodwill refund is refused if its order got the same amount within a day, unless that is meant.";
     5 ExchangeAtPublicPrice "An exchange for named seats gets the discounts that are open to every new buyer.";

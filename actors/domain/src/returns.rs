@@ -3,6 +3,7 @@
 
 mod add_ons;
 mod cancel_order;
+pub mod contract;
 mod delay_refund;
 pub mod groups;
 mod loans;
@@ -25,6 +26,7 @@ mod stop_refund;
 mod take_back;
 mod terms;
 mod void_tickets;
+pub mod withdraw_order;
 mod withheld;
 
 pub(crate) use loans::sell::BasketShare;

@@ -150,6 +150,7 @@ messages! {
     108 MultiplexRequest => query::<pb::MultiplexRequest>;
     109 RevokeTokenRequest => query::<pb::RevokeTokenRequest>;
     110 ListRevokedTokensRequest => query::<pb::ListRevokedTokensRequest>;
+    111 WithdrawOrderRequest => query::<pb::WithdrawOrderRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -29,7 +29,7 @@ pub(crate) fn start_selling(d: &Draw<'_>) -> Option<()> {
 #[rustfmt::skip] // A table.
 pub fn generate(d: &Draw<'_>) -> Option<()> {
     let (organiser, _) = d.organiser()?;
-    match (d.below(8), card(d)) {
+    match (d.below(9), card(d)) {
         (0, _) | (_, None) => {
             // The same code may turn up in two events.
             let key = if d.one_in(4) { 1 } else { d.id() };
@@ -43,8 +43,16 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
         }
         (2, Some(card)) if d.one_in(2) => organiser.send(Service::HonourGiftCard { is_test: false, number: card.number, is_honoured: d.one_in(2) }),
         (2, Some(card)) => organiser.send(Service::BlockGiftCard { is_test: false, number: card.number, is_blocked: d.one_in(2) }),
+        (3, Some(card)) => withdraw(d, &card),
         _ => spend(d),
     }
+}
+
+/// Withdraws from a card's purchase, sometimes with a balance that is out of date.
+fn withdraw(d: &Draw<'_>, card: &CardView) -> Option<()> {
+    let ((event, order), _) = *card.entries.iter().find(|(_, it)| it.kind == EntryKind::Sale)?;
+    let balances = vec![(card.key, if d.one_in(4) { card.issued } else { card.unspent() })];
+    d.at(event)?.send(Service::WithdrawOrder { order, until_ms: u64::MAX, balances, refund_least: 0 })
 }
 
 fn issue(d: &Draw<'_>, issue: Issue) -> Option<()> {

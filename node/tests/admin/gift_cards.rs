@@ -29,13 +29,13 @@ pub fn add_card(node: &TestNode) -> Card {
     }
 }
 
-fn await_balance(node: &TestNode, code: &str, balance: i64) -> Value {
+pub fn await_balance(node: &TestNode, code: &str, balance: i64) -> Value {
     let (path, body) = (format!("/v1/gift-cards/lookup?{OWNER}"), json!({ "code": code }).to_string());
     let card = || node.call("POST", &path, &body).json();
     crate::admin::client::until("the card has its balance", || Some(card()).filter(|it| it["balance"] == balance))
 }
 
-fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
+pub fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
     let path = format!("/v1/events/{}", node.add_event(organiser));
     let prices = format!(
         "currency = '{currency}'\ntype = {{ id = 'adult' }}\nprices = {{ Front = 30, Middle = 30, Back = 30 }}"
@@ -46,7 +46,7 @@ fn add_show(node: &TestNode, organiser: &str, currency: &str) -> String {
 }
 
 /// Sells a ticket for the card and `cash`. Returns the order's path, or `None` if the sale is refused.
-fn spend(node: &TestNode, event: &str, code: &str, cash: i64) -> Option<String> {
+pub fn spend(node: &TestNode, event: &str, code: &str, cash: i64) -> Option<String> {
     let hold = node.post(&format!("{event}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "voucher": code, "total": cash });
     let sold = node.call("POST", &format!("{event}/counter/orders"), &order.to_string()).json();
@@ -116,7 +116,7 @@ fn card_keeps_its_code_unless_somebody_receives_the_new_one() {
     assert_eq!(after["tickets"][0]["code"], order["tickets"][0]["code"]);
 }
 
-fn card_hold(event_id: u64) -> pb::PlaceHoldRequest {
+pub fn card_hold(event_id: u64) -> pb::PlaceHoldRequest {
     let line = pb::hold_line::Line::GeneralAdmission(pb::GeneralAdmission { section: 0, quantity: 1 });
     let lines = vec![pb::HoldLine { line: Some(line), ..Default::default() }];
     pb::PlaceHoldRequest { event_id, idempotency_key: id(), lines, ..Default::default() }

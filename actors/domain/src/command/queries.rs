@@ -14,6 +14,7 @@ use crate::money::referrals::report::SumReferrals;
 use crate::packages::seasons::queries::{FindUnavailable, GetOverview, GetPart, GetRenewal, ListHolders};
 use crate::reconciliation::bank::GetTransfers;
 use crate::reconciliation::payment_records::GetPaymentRecords;
+use crate::returns::withdraw_order::QuoteWithdrawal;
 use crate::sale::Sale;
 
 impl Sale {
@@ -30,7 +31,7 @@ impl Sale {
         dispatch! {
             GetOldTickets GetOverview GetPart ListHolders FindUnavailable GetRenewal QuoteRefund GetTransfers
             SellsGiftCards GetFee GetPaymentAccounts GetPaymentRecords GetPolicy GetReferralCodes SumReferrals
-            GetCost QuoteTradeIn GetProgress
+            GetCost QuoteTradeIn GetProgress QuoteWithdrawal
         }
     }
 

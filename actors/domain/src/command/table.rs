@@ -495,6 +495,10 @@ with_organiser_commands! {
     169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
         { order: OrderId, places: Vec<u16> }
         seasons: sale.commitments().check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);
+    245 WithdrawOrder "withdraw_order" Partner Frees Repeated Other 5 =>
+        { order: OrderId, until_ms: u64, balances: Vec<(u128, i64)>, refund_least: i64 }
+        seasons: sale.commitments().check_unpinned_order(*order),
+        apply: sale.withdraw_order(partner, *order, *until_ms, balances, *refund_least, changes);
     170 NotePayment "note_payment" Provider Neither Repeated Other 3 =>
         { order: OrderId, provider: ShortString, note: PaymentNote }
         seasons: Ok(()), apply: sale.note_payment(*order, *provider, note, changes);

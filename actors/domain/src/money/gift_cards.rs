@@ -162,6 +162,11 @@ impl Entry {
         self.credited.saturating_sub(self.debited)
     }
 
+    /// Returns the key of the card's valid code, given that of its first.
+    pub(crate) fn current_key(&self, first: CardKey) -> u128 {
+        self.new_code.map_or(first, |it| it.key)
+    }
+
     /// Returns its credit on the voucher account.
     fn posted(&self) -> i64 {
         self.net().saturating_add(self.written_off)

@@ -5,7 +5,7 @@ use onsale_core::orders::{Charge, Payment};
 
 use crate::orders::purchase::SourceStatus;
 use crate::sale::Sale;
-use crate::sale::after_sale::{AfterSaleRecord, Fund, FundSource, OrderMoney, Reversal};
+use crate::sale::after_sale::{AfterSaleRecord, Fund, FundSource, OrderMoney, Reversal, ReversalReason};
 use crate::sale::parts::{OrderBook, OrderEditor};
 
 impl Sale {
@@ -61,6 +61,11 @@ impl<'a> OrderBook<'a> {
     /// Returns an order's reversals, oldest first. Refunds from before `Feature::Reversals` have no record.
     pub(crate) fn reversals(self, order: OrderId) -> &'a [Reversal] {
         self.recorded_money(order).map_or(&[], |money| &money.reversals)
+    }
+
+    /// Returns the reversal with which the buyer withdrew from the contract.
+    pub(crate) fn withdrawal(self, order: OrderId) -> Option<&'a Reversal> {
+        self.reversals(order).iter().find(|it| it.reason == ReversalReason::Withdrawn)
     }
 
     /// Returns the source of the premium for an order's valid tickets. After a goodwill refund, it may be their only

@@ -81,7 +81,10 @@ impl OrderTerms<'_> {
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
             ReversalReason::Imposed if self.calendar.header.is_event_cancelled() => OrderEnding::EventCancelled,
-            ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => OrderEnding::Refunded,
+            ReversalReason::Imposed
+            | ReversalReason::Requested
+            | ReversalReason::Withdrawn
+            | ReversalReason::Goodwill => OrderEnding::Refunded,
         })
     }
 }

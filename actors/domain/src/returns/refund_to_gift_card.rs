@@ -6,6 +6,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::CommandResult;
+use crate::money::gift_cards::EntryId;
 use crate::money::postings::withdraw_funds;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
@@ -40,15 +41,20 @@ impl Sale {
     /// Reserves the whole value of the cards whose purchase is to be refunded.
     pub(crate) fn reserve_refunded_cards(&mut self, removal: &Removal) -> Result<(), Rejection> {
         let cards = removal.tickets.iter().filter_map(|it| self.stored_value().sold_card_id(it));
-        let cards = cards.filter(|id| self.stored_value().gift_entry(*id).is_some());
-        let (ids, mut result) = (Vec::from_iter(cards), Ok(()));
-        for id in &ids {
-            let value = self.stored_value().gift_entry(*id).map_or(0, |it| it.credited);
-            match self.request_gift_reservation(*id, None, value) {
+        let limits = cards.filter_map(|id| Some((id, self.stored_value().gift_entry(id)?.credited)));
+        let limits = Vec::from_iter(limits);
+        self.reserve_card_debits(&limits)
+    }
+
+    /// Succeeds once the organiser lets the debits of every card reach its limit.
+    pub(crate) fn reserve_card_debits(&mut self, limits: &[(EntryId, i64)]) -> Result<(), Rejection> {
+        let mut result = Ok(());
+        for (id, limit) in limits {
+            match self.request_gift_reservation(*id, None, *limit) {
                 Ok(()) => {}
                 Err(pending) if pending.is_pending() => result = Err(pending),
                 Err(refusal) => {
-                    ids.iter().for_each(|id| self.end_gift_reservation(*id));
+                    limits.iter().for_each(|(id, _)| self.end_gift_reservation(*id));
                     return Err(refusal);
                 }
             }

@@ -39,7 +39,7 @@ impl Sale {
         let tally = &mut self.after_sale.header.tally;
         tally.returned = tally.returned.saturating_add(tickets);
         self.post(Cause::Return, order);
-        if matches!(reason, ReversalReason::Requested | ReversalReason::Imposed) {
+        if reason.is_requested() || reason == ReversalReason::Imposed {
             self.release_withheld(order);
         }
         seats

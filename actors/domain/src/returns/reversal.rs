@@ -132,7 +132,7 @@ impl Sale {
         if partner == PartnerId(0)
             || self.is_imported(order)
             || record.by_partner <= self.order_book().collected_by_other_counters(order)
-            || record.reason != ReversalReason::Requested
+            || !record.reason.is_requested()
         {
             money.unpaid = money.unpaid.saturating_add(record.by_partner);
         }

@@ -28,7 +28,7 @@ impl TeamAdmin {
     }
 
     async fn set_profile(&self, call: &Call, SetProfile { query, body }: SetProfile) -> Answer<Profile> {
-        let put = body.into_stored(organiser(query.organiser, &call.caller)?.unwrap_or_default())?;
+        let mut put = body.into_stored(organiser(query.organiser, &call.caller)?.unwrap_or_default())?;
         if !put.country.is_empty() {
             self.node.require_level(Feature::OrganiserCountry.level())?;
         }
@@ -41,6 +41,9 @@ impl TeamAdmin {
             let logo = self.load_upload(logo).await?;
             let decoded = self.node.parse_for(&put.organiser, move || Logo::decode(&logo.content)).await?;
             decoded.map_err(|error| Problem::bad_request(Message::from(error).prefixed("logo_id")))?;
+        }
+        if Feature::AcceptedTerms.is_active_at(self.node.map().log_level()) {
+            put.changed_at_ms = self.node.now_ms();
         }
         self.node.change_for_organiser(&put.organiser, Change::PutProfile(put.clone())).await?;
         Ok(put.into())

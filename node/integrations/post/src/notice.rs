@@ -199,6 +199,10 @@ pub struct Details {
     pub is_group_waiting: bool,
     pub price: Vec<PriceLine>,
     pub refund_terms: Vec<String>,
+    /// The terms of sale that the buyer accepted, to attach.
+    pub terms_file: String,
+    /// The same for the end of the text, where there are no attachments.
+    pub terms_text: String,
     /// Only for `NoticeKind::Moved`.
     pub change: EventChange,
     /// Only for `NoticeKind::Moved`.

@@ -9,6 +9,7 @@ pub(crate) mod other_date;
 pub(crate) mod quotes;
 mod terms;
 mod waitlist;
+pub(crate) mod withdrawal;
 
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_core::ids::{OrderId, SaleId};
@@ -48,7 +49,7 @@ impl AfterSale {
         &self,
         event_id: SaleId,
         request: Request<M>,
-        local: fn(&Sale, M, ReaderIdentity, u64) -> Result<T, Status>,
+        local: impl FnOnce(&Sale, M, ReaderIdentity, u64) -> Result<T, Status> + Send + 'static,
     ) -> Result<T, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
@@ -148,7 +149,11 @@ impl AfterSale {
     }
 
     pub async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> Result<pb::GetTermsResponse, Status> {
-        self.read(SaleId(request.get_ref().event_id), request, terms::get).await
+        let map = self.port.router().cluster().map(onsale_cluster::Cluster::map);
+        self.read(SaleId(request.get_ref().event_id), request, move |sale, message, reader, now_ms| {
+            terms::get(sale, map.as_deref(), message, reader, now_ms)
+        })
+        .await
     }
 
     pub async fn quote_resale(

@@ -65,7 +65,7 @@ const RARE_SERVICES: [&str; 14] = [
 ];
 
 /// The rpcs whose gauge is created by their first call, to save time series. Users expect the others from the start.
-const LAZY_GAUGES: [&str; 40] = [
+const LAZY_GAUGES: [&str; 41] = [
     "accept_gift",
     "announce_shop",
     "attach_referral",
@@ -106,6 +106,7 @@ const LAZY_GAUGES: [&str; 40] = [
     "update_webhook",
     "watch_feed",
     "withdraw_consent",
+    "withdraw_order",
 ];
 
 /// An index into `PARTNER_METHODS` followed by `OTHERS`.

@@ -70,6 +70,7 @@ const fn row(method: usize) -> Policy {
         rpc::GET_TICKETS | rpc::BUY_TICKETS | rpc::REISSUE_TICKET | rpc::GET_GOOGLE_PASS => (Event, CORE),
         rpc::GET_APPLE_PASS | rpc::QUOTE_RETURN | rpc::GET_TERMS | rpc::QUOTE_DEAL | rpc::QUOTE_RESALE => (Event, CORE),
         rpc::RETURN_TICKETS | rpc::MAKE_DEAL | rpc::QUOTE_DATE_EXCHANGE | rpc::EXCHANGE_DATE => (Event, CORE),
+        rpc::WITHDRAW_ORDER => (Event, CORE),
         rpc::GIVE_TICKET | rpc::OFFER_GIFT | rpc::ACCEPT_GIFT | rpc::RECALL_GIFT | rpc::GIVE_BACK_GIFT => (Event, CORE),
         rpc::GET_WAITLIST_PLACE | rpc::CHANGE_WAITLIST_PLACE | rpc::OFFER_TICKET => (Event, CORE),
         rpc::LIST_OFFERS => (Event, Some(Browsing)),

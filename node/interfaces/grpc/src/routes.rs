@@ -12,7 +12,7 @@ use tonic::service::Routes;
 use tower::Service as _;
 
 use crate::account::Accounts;
-use crate::after_sale::{AfterSale, other_date, quotes};
+use crate::after_sale::{AfterSale, other_date, quotes, withdrawal};
 use crate::basket::Baskets;
 use crate::catalogue::Catalogue;
 use crate::handlers::{Handlers, ResponseFuture, streaming, unary};
@@ -93,7 +93,7 @@ fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) 
         corrections::correct, corrections::disown, corrections::get, corrections::get_invoices,
         members::check, order_list::list, privacy::erase, privacy::export, referrals::attach, revoked_tokens::revoke,
         other_date::exchange, other_date::quote, probe::run, profile::upload, quotes::deal_or_gift_card,
-        shops::announce, visits::report,
+        shops::announce, visits::report, withdrawal::withdraw,
     } synchronous {
         feature_flags::get, privacy::erasure, profile::get, revoked_tokens::list, sign_in::send_link,
     }}

@@ -14,6 +14,7 @@ mod other_date;
 mod refund;
 mod resell;
 mod reservation;
+mod withdrawal;
 
 pub(crate) use other_date::resume_exchange;
 
@@ -29,6 +30,7 @@ const NAME_MAX: usize = 100;
 
 pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/o/{token}/return", refund::page);
+    routes.get_and_post("/o/{token}/withdraw", withdrawal::page);
     routes.get_and_post("/o/{token}/exchange", exchange::choose);
     routes.get_and_post("/o/{token}/exchange/{proposal}", exchange::confirm);
     routes.get_and_post("/o/{token}/exchange-date/{choice}", exchange::confirm_date);

@@ -65,6 +65,28 @@ pub(crate) async fn for_season_order(cx: &Context, event_id: u64, mut terms: Fet
     html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } (others) }
 }
 
+/// Renders the terms of a gift card, to which the event's refund tiers do not apply.
+pub(crate) fn for_gift_card(cx: &Context, terms: &Fetched, zone: &str) -> Markup {
+    html! {
+        p { (cx.t("gift_card.terms")) }
+        @match terms {
+            Ok(terms) => {
+                @if let Some(notice) = withdrawal_notice(cx, terms, zone) { p { (notice) " " (cx.t("withdrawal.spent_hint")) } }
+            }
+            Err(refusal) => { @if refusal.is_unavailable() { p { (cx.t("terms.unavailable")) } } }
+        }
+    }
+}
+
+fn withdrawal_notice(cx: &Context, terms: &api::GetTermsResponse, zone: &str) -> Option<String> {
+    let period = match (terms.withdraw_until_ms, terms.withdrawal_days) {
+        (Some(until_ms), _) => cx.tf_time("withdrawal.until", until_ms, zone),
+        (None, 0) => return None,
+        (None, days) => cx.tf("withdrawal.right", &[("days", &days)]),
+    };
+    Some(format!("{period} {}", cx.t("withdrawal.how")))
+}
+
 pub(crate) async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
     let request = api::GetTermsRequest { event_id, offer: ticket.into(), ..Default::default() };
     let terms = cx.call(request).await;
@@ -128,6 +150,7 @@ pub async fn render(
     };
     html! {
         ul.facts.terms {
+            @if let Some(notice) = withdrawal_notice(cx, terms, zone) { (ui::fact("undo", notice)) }
             @if let Some(until_ms) = terms.full_refund_until_ms.filter(|_| !is_free) {
                 (ui::fact("calendar", cx.tf_time("common.terms.moved", until_ms, zone)))
             }
@@ -173,7 +196,7 @@ impl Writer<'_> {
                         } }
                     } }
                 }
-            } @else if !is_postponed {
+            } @else if !is_postponed && terms.withdrawal_days == 0 {
                 (ui::fact("undo", cx.t("common.terms.none")))
             }
             @if let Some(tier) = &set.exchange {

@@ -1,6 +1,7 @@
 //! Builds a *notice*, the content of an email or SMS, in the recipient's language and the venue's time zone. The `post`
 //! crate lays it out.
 
+mod contract;
 pub(crate) mod facts;
 mod money;
 mod season;
@@ -63,7 +64,8 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     let tag = if to.language.is_empty() { language.tag() } else { &to.language };
     let writer = Writer { facts, context, language, tag, format };
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
-    let (about, refunds) = writer.with_cancelled_sections(writer.kind());
+    let about = writer.kind();
+    let (about, refunds) = writer.acknowledgement(&about).unwrap_or_else(|| writer.with_cancelled_sections(about));
     let mut details = Details {
         languages: languages.clone(),
         organiser: writer.organiser(),
@@ -81,6 +83,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     };
     if facts.occasion.is_purchase() {
         (details.price, details.refund_terms) = (writer.price(), writer.refund_terms());
+        writer.add_contract(&mut details);
     }
     if matches!(facts.occasion, Occasion::Moved) {
         details.moved_tickets = writer.tickets();

@@ -197,6 +197,7 @@ impl WholeOrder {
 pub(crate) fn reason_name(reason: ReversalReason) -> &'static str {
     match reason {
         ReversalReason::Requested => "requested",
+        ReversalReason::Withdrawn => "withdrawn",
         ReversalReason::Imposed => "imposed",
         ReversalReason::Goodwill => "goodwill",
         ReversalReason::Voided => "voided",

@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 pub(crate) fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
     match carries {
         PayloadKind::Orders => true,
+        // The law requires an acknowledgement even if nothing is refunded.
+        PayloadKind::Email if reversal.reason == ReversalReason::Withdrawn => true,
         PayloadKind::Email | PayloadKind::Sms => {
             reversal.amount() > 0
                 || reversal.resale_profit.is_some()
@@ -61,6 +63,7 @@ pub fn notice(reversal: &Reversal, money: &dyn Fn(i64) -> String, status: EventS
             _ if is_imposed_without_money(reversal) => TicketOutcome::Voided(reversal.tickets),
             ReversalReason::Dispute if reversal.tickets > 0 => TicketOutcome::ChargedBack,
             ReversalReason::Requested if reversal.credit > 0 => TicketOutcome::Exchanged,
+            ReversalReason::Withdrawn => TicketOutcome::Returned,
             ReversalReason::Dispute | ReversalReason::Requested | ReversalReason::Imposed | ReversalReason::Unsold => {
                 resold.unwrap_or(TicketOutcome::Returned)
             }

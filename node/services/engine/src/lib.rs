@@ -20,6 +20,7 @@ pub mod clock;
 pub mod clock_sync;
 pub mod customers;
 pub mod directory;
+pub mod duties;
 pub mod example;
 pub mod exchanges;
 pub mod feature_flag_watch;

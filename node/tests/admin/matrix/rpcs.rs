@@ -213,6 +213,11 @@ impl Row for Rpc {
             "return_tickets" => {
                 for_event!(ReturnTicketsRequest, idempotency_key: id(), order_id: order())
             }
+            "withdraw_order" => {
+                let event_id = crate::admin::members::add_plan(node);
+                let order_id = crate::admin::withdrawal::buy(node, event_id);
+                rpc_sample(node, label, pb::WithdrawOrderRequest { event_id, order_id, ..Default::default() })
+            }
             "describe_order" => {
                 for_event!(DescribeOrderRequest, idempotency_key: id(), order_id: order())
             }

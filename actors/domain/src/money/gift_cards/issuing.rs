@@ -13,7 +13,7 @@ use onsale_core::ticket::Ticket;
 use super::{CardKey, Entry, EntryId, EntryKind, NO_ORDER, NewCode};
 use crate::money::ledger::{Account, Cause};
 use crate::sale::Sale;
-use crate::sale::after_sale::{FundSource, voucher_key};
+use crate::sale::after_sale::{FundSource, ReversalReason, voucher_key};
 use crate::sale::parts::{OrderTerms, StoredValue};
 
 /// It has no 0, 1, I or O, which are easily confused. Sixteen characters make 80 bits.
@@ -104,10 +104,19 @@ impl Sale {
             let value = known.or_else(|| self.order_terms().listed_value(&ticket));
             valid.push((id, code, value.unwrap_or(0)));
         }
+        // A withdrawal takes only what it has reserved, so that the cards' purchases stay paid. After a later refund or
+        // chargeback, that holds as far as the order still has money.
+        let mut covered = match self.reversals(order).last() {
+            Some(last) if last.reason == ReversalReason::Withdrawn => i64::MAX,
+            _ if self.order_book().withdrawal(order).is_some() => self.retained_amount(order),
+            _ => 0,
+        };
         for (id, entry) in self.stored_value().gift_entries_of(order) {
             if entry.kind == EntryKind::Sale && valid.iter().all(|(valid_id, ..)| *valid_id != id) {
+                let spent = entry.net().saturating_sub(entry.reserved()).min(covered).max(0);
+                covered = covered.saturating_sub(spent);
                 self.change_issued_card(id, |it| {
-                    (it.debited, it.is_disputed, it.reservation) = (it.credited, false, None);
+                    (it.debited, it.is_disputed, it.reservation) = (it.credited.saturating_sub(spent), false, None);
                 });
             }
         }

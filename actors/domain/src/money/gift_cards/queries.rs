@@ -94,6 +94,12 @@ impl CardView {
         self.balance.saturating_sub(self.reserved()).max(0)
     }
 
+    /// Returns the balance that no purchase has reserved.
+    pub fn unspent(&self) -> i64 {
+        let payments = self.entries.iter().filter(|(_, it)| it.reservation.is_some_and(|it| it.hold.is_some()));
+        self.balance.saturating_sub(sum(payments.map(|(_, it)| it.reserved()))).max(0)
+    }
+
     /// Adds what a hold has reserved already.
     pub fn available_to(&self, event: SaleId, hold: Option<HoldId>) -> i64 {
         self.available().saturating_add(self.reserved_for(event, hold)).min(self.balance)

@@ -9,7 +9,7 @@ use crate::money::Creditor;
 use crate::orders::purchase::{Share, SourceKind};
 use crate::orders::till::{TillEntry, counter_of};
 use crate::sale::Sale;
-use crate::sale::after_sale::{FundSource, Reversal, ReversalReason};
+use crate::sale::after_sale::{FundSource, Reversal};
 use crate::sale::parts::OrderBook;
 
 impl Sale {
@@ -54,8 +54,8 @@ impl Sale {
         // The most that the partner can have paid of a reversal: what no counter paid at once or was left to pay.
         let partner_max = |it: &Reversal| {
             // `Sale::reverse` leaves such a refund owed. It stays the counter's, whichever till pays it later.
-            let was_owed = it.reason != ReversalReason::Requested
-                || it.by_partner <= self.order_book().collected_by_other_counters(order);
+            let was_owed =
+                !it.reason.is_requested() || it.by_partner <= self.order_book().collected_by_other_counters(order);
             if has_counter && was_owed {
                 return 0;
             }

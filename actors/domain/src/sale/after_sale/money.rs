@@ -88,6 +88,8 @@ pub enum ReversalReason {
     Dispute,
     /// Leased tickets that nobody bought.
     Unsold,
+    /// The buyer used the statutory right of withdrawal. Needs `Feature::Withdrawals`.
+    Withdrawn,
 }
 
 stored!(OrderMoney: posted kept posted_for_kept kept_by_rate goodwill last_funds premium unpaid profit_paid unsold
@@ -95,7 +97,14 @@ stored!(OrderMoney: posted kept posted_for_kept kept_by_rate goodwill last_funds
 stored!(Premium: seller fund);
 stored!(Reversal: at_ms reason tickets to_provider on_hold to_voucher by_partner credit disputed uncollected resale_profit seats
     note);
-stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold);
+stored!(ReversalReason: 1 Requested, 2 Imposed, 3 Goodwill, 4 Voided, 5 Dispute, 6 Unsold, 7 Withdrawn);
+
+impl ReversalReason {
+    /// Returns whether the order's partner made the call, in which it repays what it has collected.
+    pub(crate) fn is_requested(self) -> bool {
+        matches!(self, ReversalReason::Requested | ReversalReason::Withdrawn)
+    }
+}
 
 impl Reversal {
     pub fn amount(&self) -> i64 {

@@ -6,6 +6,7 @@ use onsale_core::rejection::Phase;
 use onsale_core::venue::{Attributes, SeatPlan, SectionPlan};
 use onsale_domain::Sale;
 use onsale_domain::event::policy::TransferPolicy;
+use onsale_domain::returns::contract::ContractKind;
 use onsale_map::SaleEntry;
 use onsale_map::level::Level;
 
@@ -34,7 +35,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
     match feature {
         // Formats and operations, which no buyer or partner notices.
         SnapshotChapters | RecordMarks | AuditLog | Moves | Sites | AbridgedPriceLists | LedgerDigest | Protocol
-        | Organisers | Customers | StableMessageIds | AccountHolders | OrganiserCountry => vec![],
+        | Organisers | Customers | StableMessageIds | AccountHolders | OrganiserCountry | AcceptedTerms => vec![],
         // They make a difference only in a later move, deletion, dispute, change of date or jump of the clock.
         PastPeriods | DisputeSequence | DisputedPremiums | AwaitedBuyers | ProvisionalTime => vec![],
         // Additions, which do nothing until somebody uses them.
@@ -66,6 +67,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         QueueQuotas => when(|sale, _| {
             is_selling(sale) && sale.room().is_some() && !sale.rules().channels.is_empty()
         }),
+        Withdrawals => when(|sale, _| sale.contract_kind() != ContractKind::Admission),
         CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
         ResalesWithinLimit => when(|sale, _| resells(sale) && sale.has_person_limits()),
         PartnersAwaitedCap => when(|sale, _| {

@@ -9,6 +9,8 @@ use super::wording::Wording;
 use super::{Notice, calendar, html, plain};
 use crate::text::single_line;
 
+const TERMS_FILE: &str = "terms.txt";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Email {
     pub subject: String,
@@ -57,6 +59,10 @@ impl Notice {
             }
             inline.extend_from_slice(&section.inline);
             for file in &section.attachments {
+                // The orders of a basket normally have the same terms.
+                if file.name == TERMS_FILE && attachments.contains(file) {
+                    continue;
+                }
                 attachments.push(Attachment { name: file.name.replace('.', &format!("-{number}.")), ..file.clone() });
             }
         }
@@ -108,6 +114,7 @@ impl Notice {
         let attachments = [
             file("tickets.pdf", "application/pdf", &self.details.pdf),
             file("event.ics", calendar::CONTENT_TYPE, ics.as_bytes()),
+            file(TERMS_FILE, "text/plain; charset=utf-8", self.details.terms_file.as_bytes()),
         ];
         (codes.collect(), attachments.into_iter().flatten().collect())
     }

@@ -73,6 +73,7 @@ pub(super) fn order(notice: &Notice, wording: &Wording) -> String {
         let heading = language.text("label.refunds");
         blocks.push(format!("{heading}\n{}", block(&details.refund_terms)));
     }
+    blocks.push(details.terms_text.clone());
     blocks.push(block(&wording.small_print));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n\n")

@@ -481,13 +481,14 @@ impl Form<'_> {
 
     fn summary(&self, terms: &Markup, blocker: Option<String>) -> Markup {
         let Form { cx, basket, held, .. } = *self;
+        let can_withdraw = held.parts().any(|it| matches!(&it.terms, Some(Ok(terms)) if terms.withdrawal_days > 0));
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
             h2 id="summary-title" { (cx.t("checkout.summary")) }
             div.conditions.stack.tight.muted {
                 (terms)
                 p {
-                    @if !cx.event_dates(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
+                    @if !can_withdraw && !cx.event_dates(&held.sale.event).is_empty() { (cx.t("checkout.no_withdrawal")) " " }
                     (cx.t("checkout.accept")) " "
                     a href=(legal("terms")) target="_blank" { (cx.t("checkout.terms")) } " · "
                     a href=(legal("privacy")) target="_blank" { (cx.t("checkout.privacy")) }

@@ -116,13 +116,19 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
     let event = &held.sale.event;
     let terms = if basket.id.is_season() {
         html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } }
-    } else if held.sale.offer.sells_gift_cards {
-        html! { p { (cx.t("gift_card.terms")) } }
-    } else if let Some(fetched) = &held.terms {
-        terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
     } else {
-        let fetched = terms::of_hold(cx, event.event_id, basket.id.hold_id()).await;
-        terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
+        let late;
+        let fetched = if let Some(fetched) = &held.terms {
+            fetched
+        } else {
+            late = terms::of_hold(cx, event.event_id, basket.id.hold_id()).await;
+            &late
+        };
+        if held.sale.offer.sells_gift_cards {
+            terms::for_gift_card(cx, fetched, &event.time_zone)
+        } else {
+            terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await
+        }
     };
     let key = (terms.0.clone(), event.starts_at_ms, event.venue.clone());
     let shown = cx.state::<Fingerprints>().0.get(key.clone(), || fingerprint(&key));

@@ -28,11 +28,12 @@ pub async fn page(cx: Context) -> Reply {
         order => order?,
     };
     recent::add(&cx, order.link);
+    let can_withdraw = fetched.as_ref().is_ok_and(|it| it.withdraw_until_ms.is_some());
     let terms = async {
         match order.details.season_event_id {
             _ if order.details.is_read_only => Markup::default(),
             _ if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => {
-                html! { p { (cx.t("gift_card.terms")) } }
+                terms::for_gift_card(&cx, &fetched, &event.time_zone)
             }
             // 0 means that the order is not part of a season ticket.
             0 => terms::render(&cx, link.event_id, fetched.as_ref(), &event.time_zone).await,
@@ -83,6 +84,9 @@ pub async fn page(cx: Context) -> Reply {
             }
             div.stack.no-print {
                 (view.actions())
+                @if can_withdraw {
+                    a.button.wide id="withdraw" href={ (view.path) "/withdraw" } { (ui::icon("undo")) (cx.t("withdrawal.button")) }
+                }
                 @if has_tickets && order.details.is_read_only { p.muted { (cx.t("orders.contact.box_office")) } }
                 (view.money(&invoices))
                 (view.contact())

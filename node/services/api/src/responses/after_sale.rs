@@ -95,7 +95,7 @@ pub struct Case {
 #[derive(Serialize, JsonSchema)]
 pub struct CaseReversal {
     pub at: String,
-    /// requested, imposed, goodwill, voided, chargeback or unsold, as in webhooks.
+    /// requested, withdrawn, imposed, goodwill, voided, chargeback or unsold, as in webhooks.
     pub reason: String,
     /// The explanation that staff gave.
     pub note: String,

@@ -19,6 +19,7 @@ use onsale_domain::orders::purchase::SourceKind;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_domain::orders::till::{Method, Purpose};
 use onsale_domain::orders::vault::Envelope;
+use onsale_domain::returns::contract::Contract;
 use onsale_domain::sale::HoldLookup;
 use onsale_domain::sale::after_sale::{EventStatus, Reversal};
 use onsale_engine::privacy::Decryptor;
@@ -39,6 +40,8 @@ pub struct Facts {
     pub has_slots: bool,
     /// `None` unless the recipient is the buyer.
     pub purchase: Option<Purchase>,
+    /// `None` unless the message confirms a purchase to its buyer.
+    pub contract: Option<Contract>,
     pub tickets: Vec<TicketFacts>,
     /// The arrival of each trip that has a timetable.
     pub arrivals: BTreeMap<TicketNumber, StopTime>,
@@ -404,6 +407,7 @@ impl Facts {
             has_hidden_tickets: tickets.len() < all_count,
             refund_until_ms,
         });
+        self.contract = (is_buyer && self.occasion.is_purchase()).then(|| sale.contract(order.id)).flatten();
         self.group = sale.group_membership(order.id).map(|it| it.stage);
         if let Some(season) = sale.season(order.id).filter(|_| is_buyer) {
             let code = |it: &TicketFacts| Some((it.ticket.number, sale.shown_season_code(&it.ticket)?));

@@ -542,3 +542,28 @@ fn waiting_group_is_not_sent_to_the_entrance() {
         assert_eq!(text.contains("Show the code"), group.is_none(), "{text}");
     }
 }
+
+#[test]
+fn confirmation_carries_the_terms_that_its_buyer_accepted() {
+    use onsale_domain::returns::contract::{Contract, ContractKind};
+    use onsale_log::v1::{ProfileText, PutProfile, SaleTerms};
+
+    let texts =
+        |terms: &str| vec![ProfileText { language: "en".into(), terms: terms.into(), ..ProfileText::default() }];
+    let earlier = SaleTerms { until_ms: NOW_MS, texts: texts("No dogs."), ..SaleTerms::default() };
+    let stored = PutProfile { texts: texts("No cats."), earlier_terms: vec![earlier], ..PutProfile::default() };
+    let mut map = onsale_map::Map::default();
+    map.profiles.insert(String::new(), onsale_map::Profile(Arc::new(stored)));
+    let context = RenderContext { profile: Profile::listed(&map, ""), ..context() };
+    for (accepted_at_ms, clause) in [(NOW_MS - 1, "No dogs."), (NOW_MS, "No cats.")] {
+        let (kind, currency) = (ContractKind::Admission, "EUR".into());
+        let contract =
+            Contract { kind, currency, is_withdrawable: true, accepted_at_ms, placed_at_ms: NOW_MS + DAY_MS };
+        let facts = Facts { contract: Some(contract), ..facts(Occasion::Confirmation, 1) };
+        let email = |format| write(&facts, &context, &recipient("en"), format).email();
+        let attachments = email(Format::Email).attachments;
+        assert!(attachments.iter().any(|it| it.name == "terms.txt" && it.bytes.ends_with(clause.as_bytes())));
+        let text = email(Format::Text).text;
+        assert!(text.contains(clause) && !text.contains("withdraw"), "{text}");
+    }
+}

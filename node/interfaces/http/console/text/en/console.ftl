@@ -557,6 +557,7 @@ console-reversal-imposed = Refund
 console-reversal-requested = Returned or exchanged
 console-reversal-unsold = Returned unsold
 console-reversal-voided = Cancelled without refund
+console-reversal-withdrawn = Withdrawn by the buyer
 console-role-auditor = Auditor
 console-role-box-office = Box office
 console-role-operator = Operator

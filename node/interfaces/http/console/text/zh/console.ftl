@@ -537,6 +537,7 @@ console-reversal-imposed = 退票
 console-reversal-requested = 退票或换票
 console-reversal-unsold = 未售出退回
 console-reversal-voided = 作废且不退款
+console-reversal-withdrawn = 购买者已撤回合同
 console-role-auditor = 审计员
 console-role-box-office = 售票处
 console-role-operator = 运营管理员

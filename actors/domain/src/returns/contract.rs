@@ -1,0 +1,70 @@
+//! The facts about a purchase from which the seller's legal duties follow. The seller's country is not among them,
+//! because the cluster map has it.
+
+use onsale_core::features::Feature;
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::stored;
+
+use crate::event::policy::SellerKind;
+use crate::orders::till::HOUSE_BOX_OFFICE;
+use crate::sale::Sale;
+
+/// What a sale sells, as far as the law tells it apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ContractKind {
+    Admission,
+    Membership,
+    GiftCard,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Contract {
+    pub kind: ContractKind,
+    /// Empty if the sale has no prices.
+    pub currency: String,
+    /// Whether a right of withdrawal can apply: the buyer ordered at a distance, and from the organiser.
+    pub is_withdrawable: bool,
+    /// When the buyer accepted the terms of sale, which can be days before the money arrived.
+    pub accepted_at_ms: u64,
+    pub placed_at_ms: u64,
+}
+
+stored!(ContractKind: 1 Admission, 2 Membership, 3 GiftCard);
+stored!(Contract: kind currency is_withdrawable accepted_at_ms placed_at_ms);
+
+impl Sale {
+    pub fn contract_kind(&self) -> ContractKind {
+        if self.sells_gift_cards() {
+            ContractKind::GiftCard
+        } else if self.membership_plan().is_some() {
+            ContractKind::Membership
+        } else {
+            ContractKind::Admission
+        }
+    }
+
+    /// Returns the contract of an order that a partner would place now.
+    pub fn offered_contract(&self, partner: PartnerId, now_ms: u64) -> Contract {
+        let is_counter = [PartnerId(0), HOUSE_BOX_OFFICE].contains(&partner)
+            || self.policy().seller(partner).is_some_and(|it| it.kind == SellerKind::PointOfSale);
+        Contract {
+            kind: self.contract_kind(),
+            currency: self.price_list().map(|(_, it)| it.list.currency.clone()).unwrap_or_default(),
+            is_withdrawable: !is_counter && self.has(Feature::Withdrawals),
+            accepted_at_ms: now_ms,
+            placed_at_ms: now_ms,
+        }
+    }
+
+    /// Returns `None` for an imported order, which was placed on another system's terms.
+    pub fn contract(&self, order: OrderId) -> Option<Contract> {
+        let record = self.orders.get(order).filter(|_| !self.is_imported(order))?;
+        let mut contract = self.offered_contract(record.partner, record.placed_at_ms);
+        let asked_at_ms = self.payment(order).map(|it| it.asked_at_ms);
+        contract.accepted_at_ms = asked_at_ms.unwrap_or_else(|| self.order_book().chosen_at_ms(order));
+        // Only exchanges and resales set `chosen_at_ms`, and they start no new period.
+        let is_first = self.after_sale_record(order).is_none_or(|it| it.chosen_at_ms.is_none());
+        contract.is_withdrawable &= is_first && !self.is_sold_in_house(order, record.partner);
+        Some(contract)
+    }
+}

@@ -1,0 +1,10 @@
+email-sale_terms-title = Verkaufsbedingungen
+email-sale_terms-attached = Die Verkaufsbedingungen zu Ihrer Bestellung finden Sie im Anhang.
+email-withdrawal_right-period = Sie können diesen Vertrag bis { $time } ohne Angabe von Gründen widerrufen.
+email-withdrawal_right-how = Nutzen Sie dafür die Schaltfläche auf der Seite Ihrer Bestellung oder senden Sie bis dahin eine eindeutige Erklärung an { $organiser }.
+email-withdrawal_right-form = Sie können diesen Wortlaut verwenden: „Ich widerrufe meinen Vertrag zur Bestellung { $number }.“ Ergänzen Sie das Bestelldatum, Ihren Namen, Ihre Anschrift, das heutige Datum und auf Papier Ihre Unterschrift.
+email-withdrawal_right-refund = Sie erhalten Ihre Zahlung einschließlich Gebühren innerhalb von 14 Tagen kostenlos auf demselben Weg zurück.
+email-withdrawal_right-spent = Bereits eingelöstes Guthaben einer Geschenkkarte wird nicht erstattet.
+email-withdrawal-title = Ihr Widerruf ist eingegangen
+email-withdrawal-text = Am { $time } ist Ihre Erklärung bei uns eingegangen: „Ich widerrufe meinen Vertrag zur Bestellung { $number }: { $event }.“
+email-withdrawal-more = Was Sie gekauft haben, ist nicht mehr gültig.

@@ -1,0 +1,10 @@
+email-sale_terms-title = Terms of sale
+email-sale_terms-attached = The terms of sale for your order are attached.
+email-withdrawal_right-period = You have the right to withdraw from this contract until { $time }, without giving a reason.
+email-withdrawal_right-how = Use the withdrawal button on your order’s page, or send a clear statement before then to { $organiser }.
+email-withdrawal_right-form = You may use this wording: “I withdraw from my contract for order { $number }.” Add the date of the order, your name and address, today’s date and, on paper, your signature.
+email-withdrawal_right-refund = Within 14 days you get back what you paid, including fees, in the way that you paid and at no cost.
+email-withdrawal_right-spent = What has been spent from a gift card is not refunded.
+email-withdrawal-title = Your withdrawal was received
+email-withdrawal-text = On { $time }, we received your statement: “I withdraw from my contract for order { $number }: { $event }.”
+email-withdrawal-more = What you bought is no longer valid.

@@ -1,0 +1,10 @@
+email-sale_terms-title = Condiciones de venta
+email-sale_terms-attached = Se adjuntan las condiciones de venta de su pedido.
+email-withdrawal_right-period = Puede desistir de este contrato hasta el { $time } sin indicar el motivo.
+email-withdrawal_right-how = Use el botón de desistimiento de la página de su pedido o envíe antes de esa fecha una declaración clara a { $organiser }.
+email-withdrawal_right-form = Puede usar este texto: «Desisto de mi contrato correspondiente al pedido { $number }». Añada la fecha del pedido, su nombre y dirección, la fecha de hoy y, en papel, su firma.
+email-withdrawal_right-refund = En un plazo de 14 días recuperará lo que pagó, gastos incluidos, por el mismo medio y sin coste.
+email-withdrawal_right-spent = El saldo ya gastado de una tarjeta regalo no se reembolsa.
+email-withdrawal-title = Hemos recibido su desistimiento
+email-withdrawal-text = El { $time } recibimos su declaración: «Desisto de mi contrato correspondiente al pedido { $number }: { $event }».
+email-withdrawal-more = Lo que compró ya no es válido.

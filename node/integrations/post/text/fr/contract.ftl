@@ -1,0 +1,10 @@
+email-sale_terms-title = Conditions de vente
+email-sale_terms-attached = Les conditions de vente de votre commande sont jointes.
+email-withdrawal_right-period = Vous pouvez vous rétracter de ce contrat jusqu’au { $time }, sans donner de motif.
+email-withdrawal_right-how = Utilisez le bouton de rétractation sur la page de votre commande, ou envoyez d’ici là une déclaration claire à { $organiser }.
+email-withdrawal_right-form = Vous pouvez utiliser ce texte : « Je me rétracte de mon contrat pour la commande { $number }. » Ajoutez la date de la commande, vos nom et adresse, la date du jour et, sur papier, votre signature.
+email-withdrawal_right-refund = Votre paiement vous est remboursé sous 14 jours, frais compris, par le même moyen et sans coût.
+email-withdrawal_right-spent = Le montant déjà dépensé d’une carte cadeau n’est pas remboursé.
+email-withdrawal-title = Votre rétractation a été reçue
+email-withdrawal-text = Le { $time }, nous avons reçu votre déclaration : « Je me rétracte de mon contrat pour la commande { $number } : { $event }. »
+email-withdrawal-more = Votre achat n’est plus valable.

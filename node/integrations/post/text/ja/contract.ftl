@@ -1,0 +1,10 @@
+email-sale_terms-title = 販売条件
+email-sale_terms-attached = ご注文の販売条件を添付しています。
+email-withdrawal_right-period = { $time }まで、理由を問わずこの契約を撤回できます。
+email-withdrawal_right-how = 注文ページの撤回ボタンを使うか、期限までに撤回の意思を次の宛先へお送りください：{ $organiser }。
+email-withdrawal_right-form = 文例：「注文{ $number }の契約を撤回します。」注文日、氏名、住所、本日の日付を添え、書面の場合は署名してください。
+email-withdrawal_right-refund = 手数料を含むお支払い額を、14日以内に同じ方法で無料で払い戻します。
+email-withdrawal_right-spent = ギフトカードの利用済み金額は払い戻されません。
+email-withdrawal-title = 撤回を受け付けました
+email-withdrawal-text = { $time }に次のお申し出を受け付けました：「注文{ $number }（{ $event }）の契約を撤回します。」
+email-withdrawal-more = ご購入の商品は無効になりました。

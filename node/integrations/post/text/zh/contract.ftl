@@ -1,0 +1,10 @@
+email-sale_terms-title = 销售条款
+email-sale_terms-attached = 您订单的销售条款见附件。
+email-withdrawal_right-period = 您可以在 { $time } 前无理由撤回本合同。
+email-withdrawal_right-how = 请使用订单页面上的撤回按钮，或在此之前将明确的声明发送至：{ $organiser }。
+email-withdrawal_right-form = 您可以这样写：“我撤回订单 { $number } 的合同。”请注明下单日期、姓名、地址和当天日期，纸质声明还需签名。
+email-withdrawal_right-refund = 所付款项连同手续费将在 14 天内免费原路退还。
+email-withdrawal_right-spent = 礼品卡内已使用的金额不予退还。
+email-withdrawal-title = 已收到您的撤回声明
+email-withdrawal-text = 我们于 { $time } 收到您的声明：“我撤回订单 { $number }（{ $event }）的合同。”
+email-withdrawal-more = 所购商品已失效。

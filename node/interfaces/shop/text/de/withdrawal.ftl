@@ -1,0 +1,14 @@
+shop-withdrawal-title = Vertrag widerrufen
+shop-withdrawal-button = Vertrag widerrufen
+shop-withdrawal-confirm = Widerruf bestätigen
+shop-withdrawal-statement = Ich widerrufe meinen Vertrag zur Bestellung { $number }: { $event }.
+shop-withdrawal-email = Die Eingangsbestätigung geht an { $email }.
+shop-withdrawal-received = Ihr Widerruf ist eingegangen: { $time }. Was Sie gekauft haben, ist nicht mehr gültig.
+shop-withdrawal-paid = Bezahlt, einschließlich Gebühren
+shop-withdrawal-spent = Bereits eingelöst
+shop-withdrawal-spent_hint = Bereits eingelöstes Guthaben wird nicht erstattet.
+shop-withdrawal-right = Sie können diesen Vertrag innerhalb von { $days } Tagen ohne Angabe von Gründen widerrufen.
+shop-withdrawal-until = Sie können diesen Vertrag bis { $time } ohne Angabe von Gründen widerrufen.
+shop-withdrawal-how = Nutzen Sie dafür die Schaltfläche auf der Seite Ihrer Bestellung oder schreiben Sie dem Veranstalter. Sie erhalten Ihre Zahlung einschließlich Gebühren zurück.
+shop-withdrawal-ended = Für diese Bestellung besteht kein Widerrufsrecht, oder die Frist ist abgelaufen.
+shop-withdrawal-by_letter = Wenn Ihnen ein Widerrufsrecht zusteht, können Sie auch dem Veranstalter schreiben.

@@ -1,0 +1,14 @@
+shop-withdrawal-title = Withdraw from the contract
+shop-withdrawal-button = Withdraw from contract here
+shop-withdrawal-confirm = Confirm withdrawal
+shop-withdrawal-statement = I withdraw from my contract for order { $number }: { $event }.
+shop-withdrawal-email = The acknowledgement goes to { $email }.
+shop-withdrawal-received = Your withdrawal was received on { $time }. What you bought is no longer valid.
+shop-withdrawal-paid = Paid, including fees
+shop-withdrawal-spent = Already spent
+shop-withdrawal-spent_hint = What has been spent from a card is not refunded.
+shop-withdrawal-right = You have the right to withdraw from this contract within { $days } days, without giving a reason.
+shop-withdrawal-until = You have the right to withdraw from this contract until { $time }, without giving a reason.
+shop-withdrawal-how = Use the withdrawal button on your order’s page, or write to the organiser. You get back what you paid, including fees.
+shop-withdrawal-ended = This order has no right of withdrawal, or its period has ended.
+shop-withdrawal-by_letter = If you are entitled to withdraw, you can also do so by writing to the organiser.

@@ -1,0 +1,14 @@
+shop-withdrawal-title = Desistir del contrato
+shop-withdrawal-button = Desistir del contrato aquí
+shop-withdrawal-confirm = Confirmar desistimiento
+shop-withdrawal-statement = Desisto de mi contrato correspondiente al pedido { $number }: { $event }.
+shop-withdrawal-email = El acuse de recibo se envía a { $email }.
+shop-withdrawal-received = Hemos recibido su desistimiento: { $time }. Lo que compró ya no es válido.
+shop-withdrawal-paid = Pagado, con gastos incluidos
+shop-withdrawal-spent = Ya gastado
+shop-withdrawal-spent_hint = El saldo ya gastado de una tarjeta no se reembolsa.
+shop-withdrawal-right = Puede desistir de este contrato en un plazo de { $days } días sin indicar el motivo.
+shop-withdrawal-until = Puede desistir de este contrato hasta el { $time } sin indicar el motivo.
+shop-withdrawal-how = Use el botón de desistimiento de la página de su pedido o escriba al organizador. Recuperará lo que pagó, gastos incluidos.
+shop-withdrawal-ended = Este pedido no tiene derecho de desistimiento, o el plazo ha terminado.
+shop-withdrawal-by_letter = Si tiene derecho a desistir, también puede hacerlo escribiendo al organizador.

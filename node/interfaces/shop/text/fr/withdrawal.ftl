@@ -1,0 +1,14 @@
+shop-withdrawal-title = Se rétracter du contrat
+shop-withdrawal-button = Renoncer au contrat ici
+shop-withdrawal-confirm = Confirmer la rétractation
+shop-withdrawal-statement = Je me rétracte de mon contrat pour la commande { $number } : { $event }.
+shop-withdrawal-email = L’accusé de réception est envoyé à { $email }.
+shop-withdrawal-received = Votre rétractation a été reçue le { $time }. Votre achat n’est plus valable.
+shop-withdrawal-paid = Payé, frais compris
+shop-withdrawal-spent = Déjà dépensé
+shop-withdrawal-spent_hint = Le montant déjà dépensé d’une carte n’est pas remboursé.
+shop-withdrawal-right = Vous pouvez vous rétracter de ce contrat dans un délai de { $days } jours, sans donner de motif.
+shop-withdrawal-until = Vous pouvez vous rétracter de ce contrat jusqu’au { $time }, sans donner de motif.
+shop-withdrawal-how = Utilisez le bouton de rétractation sur la page de votre commande, ou écrivez à l’organisateur. Votre paiement vous est remboursé, frais compris.
+shop-withdrawal-ended = Cette commande n’ouvre pas de droit de rétractation, ou le délai est écoulé.
+shop-withdrawal-by_letter = Si vous disposez d’un droit de rétractation, vous pouvez aussi l’exercer en écrivant à l’organisateur.

@@ -1,0 +1,14 @@
+shop-withdrawal-title = 契約の撤回
+shop-withdrawal-button = ここで契約を撤回する
+shop-withdrawal-confirm = 撤回を確定する
+shop-withdrawal-statement = 注文{ $number }（{ $event }）の契約を撤回します。
+shop-withdrawal-email = 受付確認の送信先は{ $email }です。
+shop-withdrawal-received = { $time }に撤回を受け付けました。ご購入の商品は無効になりました。
+shop-withdrawal-paid = お支払い額（手数料込み）
+shop-withdrawal-spent = 利用済み
+shop-withdrawal-spent_hint = カードの利用済み金額は払い戻されません。
+shop-withdrawal-right = { $days }日以内であれば、理由を問わずこの契約を撤回できます。
+shop-withdrawal-until = { $time }まで、理由を問わずこの契約を撤回できます。
+shop-withdrawal-how = 注文ページの撤回ボタンを使うか、主催者にご連絡ください。手数料を含むお支払い額を払い戻します。
+shop-withdrawal-ended = この注文には撤回権がないか、期間が終了しています。
+shop-withdrawal-by_letter = 撤回権がある場合は、主催者に書面で連絡して撤回することもできます。

@@ -1,0 +1,14 @@
+shop-withdrawal-title = 撤回合同
+shop-withdrawal-button = 在此撤回合同
+shop-withdrawal-confirm = 确认撤回
+shop-withdrawal-statement = 我撤回订单 { $number }（{ $event }）的合同。
+shop-withdrawal-email = 回执发送至 { $email }。
+shop-withdrawal-received = 已于 { $time } 收到您的撤回声明。所购商品已失效。
+shop-withdrawal-paid = 已付金额（含手续费）
+shop-withdrawal-spent = 已使用
+shop-withdrawal-spent_hint = 卡内已使用的金额不予退还。
+shop-withdrawal-right = 您可以在 { $days } 天内无理由撤回本合同。
+shop-withdrawal-until = 您可以在 { $time } 前无理由撤回本合同。
+shop-withdrawal-how = 请使用订单页面上的撤回按钮，或书面通知主办方。所付款项连同手续费将退还给您。
+shop-withdrawal-ended = 此订单不适用撤回权，或撤回期限已过。
+shop-withdrawal-by_letter = 如您享有撤回权，也可以书面通知主办方撤回。
