@@ -98,7 +98,7 @@ impl Sale {
             Err(Rejection::OrderCancelled) if self.order_book().withdrawal(order).is_some() => {}
             Err(rejection) => return Err(rejection),
         }
-        self.contract(order).filter(|it| it.is_withdrawable).ok_or(Rejection::NotReturnable { until_ms: 0 })
+        self.contract(order).ok_or(Rejection::NotReturnable { until_ms: 0 })
     }
 
     fn plan_withdrawal(&self, order: OrderId, balances: &[(u128, i64)]) -> Result<Withdrawal, Rejection> {
