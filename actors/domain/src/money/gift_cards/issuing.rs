@@ -111,12 +111,14 @@ impl Sale {
             _ if self.order_book().withdrawal(order).is_some() => self.retained_amount(order),
             _ => 0,
         };
+        let is_cover_disputed = covered > 0 && self.is_retained_disputed(order);
         for (id, entry) in self.stored_value().gift_entries_of(order) {
             if entry.kind == EntryKind::Sale && valid.iter().all(|(valid_id, ..)| *valid_id != id) {
                 let spent = entry.net().saturating_sub(entry.reserved()).min(covered).max(0);
                 covered = covered.saturating_sub(spent);
                 self.change_issued_card(id, |it| {
-                    (it.debited, it.is_disputed, it.reservation) = (it.credited.saturating_sub(spent), false, None);
+                    (it.debited, it.reservation) = (it.credited.saturating_sub(spent), None);
+                    it.is_disputed = is_cover_disputed && spent > 0;
                 });
             }
         }
@@ -132,6 +134,12 @@ impl Sale {
                 entry.is_disputed = is_disputed;
             });
         }
+    }
+
+    /// Works like `is_disputed` for the money that an order has kept without tickets.
+    fn is_retained_disputed(&self, order: OrderId) -> bool {
+        let is_open = |source| self.commitments().has_open_dispute(source) || self.is_suspended(order, source);
+        self.money_of(order).kept.iter().any(|fund| is_open(fund.source))
     }
 
     /// A buyer cannot have both a chargeback and a card for the same payment.

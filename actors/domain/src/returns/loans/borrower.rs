@@ -99,6 +99,9 @@ impl Sale {
             || status == SourceStatus::Refunded && funds.is_empty() && self.is_paid(order);
         if is_affected {
             self.announce_payment_change(order);
+        }
+        // A withdrawn order has no funds, but what it has retained still pays for its cards' purchases.
+        if is_affected || self.order_book().withdrawal(order).is_some() {
             self.update_issued_cards(Cause::Dispute, order);
         }
         if status == SourceStatus::Lost {

@@ -92,6 +92,13 @@ impl Theatre {
         self.send(event, Service::TakeBack { order: OrderId(event.0.into()), places: Vec::new() })
     }
 
+    /// Withdraws from the card's purchase in the belief that it has `balance`, and returns the money that is kept.
+    fn withdraw(&mut self, balance: i64) -> Result<i64, Rejection> {
+        let (order, balances) = (OrderId(1), vec![(self.card, balance)]);
+        self.send(SaleId(1), Service::WithdrawOrder { order, until_ms: u64::MAX, balances, refund_least: 0 })?;
+        Ok(self.sales[&SaleId(1)].retained_amount(order))
+    }
+
     /// Restores one event to an earlier state.
     fn rewind(&mut self, event: SaleId, point: &Sale) {
         let (mut state, last) = (point.export(), &self.sales[&event]);
@@ -207,6 +214,41 @@ fn tickets_do_not_admit_while_the_money_for_their_card_is_gone() {
     }
     theatre.refund(SaleId(2)).unwrap();
     assert_eq!((admits(&theatre), theatre.available(), theatre.liability()), ([false; 2], 0, 0));
+}
+
+#[test]
+fn withdrawal_refunds_nothing_that_is_reserved_or_spent() {
+    let mut theatre = Theatre::with_card();
+    theatre.spend(SaleId(2), 25).unwrap();
+    assert_eq!(theatre.withdraw(50), Err(Rejection::GiftCardSpent));
+    assert_eq!(theatre.withdraw(25), Ok(25));
+    assert_eq!(theatre.spend(SaleId(3), 10), Err(Rejection::UnknownVoucher));
+    theatre.pay(SaleId(2), 5);
+    assert_eq!((paid(&theatre.sales), theatre.available(), theatre.liability()), (vec![2], 0, 0));
+    assert_eq!(theatre.withdraw(50), Ok(25));
+}
+
+#[test]
+fn withdrawal_does_not_shield_a_cards_tickets_from_a_dispute() {
+    let mut theatre = Theatre::with_card();
+    theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
+    theatre.spend(SaleId(2), 30).unwrap();
+    assert_eq!(theatre.withdraw(20), Ok(30));
+    let admits = |theatre: &Theatre| {
+        let ticket = onsale_core::ticket::TicketNumber { order: 0, place: 0 };
+        theatre.sales[&SaleId(2)].valid_ticket(ticket, 0).is_ok()
+    };
+    let dispute = |theatre: &mut Theatre, stage| {
+        let dispute = Dispute { stage, amount: 50, fee: 0 };
+        theatre.send(SaleId(1), Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
+        admits(theatre)
+    };
+    assert!(admits(&theatre));
+    assert!(!dispute(&mut theatre, DisputeStage::Open));
+    assert!(dispute(&mut theatre.clone(), DisputeStage::Won));
+    assert!(!dispute(&mut theatre, DisputeStage::Lost));
+    theatre.refund(SaleId(2)).unwrap();
+    assert_eq!((theatre.available(), theatre.liability()), (0, 0));
 }
 
 #[test]
