@@ -43,14 +43,17 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
         }
         (2, Some(card)) if d.one_in(2) => organiser.send(Service::HonourGiftCard { is_test: false, number: card.number, is_honoured: d.one_in(2) }),
         (2, Some(card)) => organiser.send(Service::BlockGiftCard { is_test: false, number: card.number, is_blocked: d.one_in(2) }),
-        (3, Some(card)) => withdraw(d, &card),
+        (3, _) => withdraw(d).or_else(|| spend(d)),
         _ => spend(d),
     }
 }
 
 /// Withdraws from a card's purchase, sometimes with a balance that is out of date.
-fn withdraw(d: &Draw<'_>, card: &CardView) -> Option<()> {
-    let ((event, order), _) = *card.entries.iter().find(|(_, it)| it.kind == EntryKind::Sale)?;
+fn withdraw(d: &Draw<'_>) -> Option<()> {
+    let sale_of = |card: &CardView| card.entries.iter().find(|(_, it)| it.kind == EntryKind::Sale).map(|it| it.0);
+    let sold = LIST.run(d.organiser()?.1).cards.into_iter().filter(|it| sale_of(it).is_some());
+    let card = d.pick(sold.take(3))?;
+    let (event, order) = sale_of(&card)?;
     let balances = vec![(card.key, if d.one_in(4) { card.issued } else { card.unspent() })];
     d.at(event)?.send(Service::WithdrawOrder { order, until_ms: u64::MAX, balances, refund_least: 0 })
 }

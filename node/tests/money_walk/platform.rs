@@ -97,6 +97,8 @@ struct Walk<'a> {
     payees: BTreeMap<String, Party>,
     /// Each card's organiser and code.
     gift_cards: Vec<(Party, String)>,
+    /// The cards that were bought in the shop, each with its code.
+    withdrawable: Vec<(Order, String)>,
     /// The cash outside payment providers and tills.
     banked: Amounts,
     in_tills: Amounts,
@@ -152,6 +154,7 @@ fn run(seeds: Range<u64>, length: usize) {
             awaited: Vec::new(),
             payees: BTreeMap::new(),
             gift_cards: Vec::new(),
+            withdrawable: Vec::new(),
             banked: Amounts::default(),
             in_tills: Amounts::default(),
             earned: Amounts::default(),
@@ -167,7 +170,7 @@ fn run(seeds: Range<u64>, length: usize) {
                 untested.remove(name);
             }
         }
-        for step in [cash::settle as Step, steps::cancel_events, cash::settle] {
+        for step in [steps::withdraw as Step, cash::settle, steps::cancel_events, cash::settle] {
             step(&mut walk).unwrap();
         }
     }

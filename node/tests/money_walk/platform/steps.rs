@@ -221,7 +221,9 @@ pub(super) fn buy_gift_card(walk: &mut Walk<'_>) -> Result<()> {
         let holder = walk.pick_holder(&order)?;
         let payment = walk.check_out(std::slice::from_ref(&order), account(holder));
         walk.site.pay(holder, &payment);
-        walk.await_tickets(&order).remove(0).gift_card_code
+        let code = walk.await_tickets(&order).remove(0).gift_card_code;
+        walk.withdrawable.push((order.clone(), code.clone()));
+        code
     };
     walk.gift_cards.push((walk.events[order.event].organiser, code));
     Ok(())
@@ -252,6 +254,23 @@ pub(super) fn spend_gift_card(walk: &mut Walk<'_>) -> Result<()> {
         }
     }
     walk.add_order(order);
+    Ok(())
+}
+
+/// Withdraws from every other card that was bought in the shop. Its buyer gets back exactly what is left on it.
+pub(super) fn withdraw(walk: &mut Walk<'_>) -> Result<()> {
+    walk.pay_buyers();
+    for (order, code) in std::mem::take(&mut walk.withdrawable).into_iter().step_by(2) {
+        let (site, event) = (walk.site, walk.events[order.event]);
+        let balance = site.gift_card_balance(event.organiser, &code)?;
+        let request = pb::WithdrawOrderRequest { event_id: event.id, order_id: order.id, ..Default::default() };
+        let done = rpc!(site.partner(Seller::Shop), AfterSale.withdraw_order, request).unwrap();
+        assert_eq!((done.refund, done.kept), (balance, GIFT_CARD - balance));
+        eventually(|| {
+            ensure!(site.gift_card_balance(event.organiser, &code)? == 0, "the card still has money");
+            Ok(())
+        });
+    }
     Ok(())
 }
 
