@@ -41,6 +41,11 @@ fn card(shop: &Shop, order: OrderId) -> Card {
     shop.sale.member_card(&shop.sale.tickets(order).unwrap()[0], shop.now_ms).unwrap()
 }
 
+fn end(shop: &mut Shop, order: OrderId) {
+    let cards = vec![CardChange { order, place: 0, period: None, is_ended: Some(true) }];
+    shop.run(Service::ChangeMemberships { change: MembershipChange::Cards { cards } });
+}
+
 /// Holds tickets with one card, and starts to pay for them.
 fn check_out(shop: &mut Shop, quantity: u16) -> Result<OrderId, Rejection> {
     let hold = HoldId(shop.next_id());
@@ -62,8 +67,8 @@ fn check_out(shop: &mut Shop, quantity: u16) -> Result<OrderId, Rejection> {
 }
 
 #[test]
-fn renewal_keeps_the_days_that_were_left_once() {
-    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+fn renewal_at_level_4_keeps_the_days_that_were_left_once() {
+    let shop = &mut Shop::at_level(4, PRICES, "");
     set_months(shop, 1);
     let first = join(shop, "ada");
     let old = card(shop, first).period;
@@ -79,6 +84,48 @@ fn renewal_keeps_the_days_that_were_left_once() {
     assert_eq!([first, renewal].map(|it| card(shop, it).is_superseded), [true, false]);
     shop.now_ms += 7 * DAY_MS;
     assert_eq!([first, renewal].map(|it| card(shop, it).status), [CardStatus::Expired, CardStatus::Active]);
+}
+
+#[test]
+fn renewal_starts_when_the_last_card_ends() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 12);
+    let first = join(shop, "ada");
+    let old = card(shop, first).period;
+    shop.now_ms += 5 * DAY_MS;
+    let [stranger, second, third] = ["bob", "ada", "ada"].map(|name| join(shop, name));
+
+    let year = Term::FromPurchase { months: 12 };
+    let next = year.period_from(old.last + 1);
+    let periods = [old, year.period_from(old.first + 5), next, year.period_from(next.last + 1)];
+    assert_eq!([first, stranger, second, third].map(|it| card(shop, it).period), periods);
+    assert_eq!([first, second, third].map(|it| card(shop, it).can_renew), [false, false, true]);
+    assert!(!card(shop, first).is_superseded);
+    assert_eq!(card(shop, second).status, CardStatus::Upcoming);
+    shop.now_ms += 365 * DAY_MS;
+    assert_eq!([first, second].map(|it| card(shop, it).status), [CardStatus::Expired, CardStatus::Active]);
+
+    // After a lapse, nobody pays for the days in between.
+    shop.now_ms += 30 * DAY_MS;
+    let late = join(shop, "bob");
+    assert_eq!(card(shop, late).period, year.period_from(old.first + 400));
+}
+
+#[test]
+fn refunded_or_ended_renewal_takes_only_its_own_days() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 12);
+    let [first, second, third] = ["ada"; 3].map(|name| join(shop, name));
+    let periods = [first, second, third].map(|it| card(shop, it).period);
+    shop.refund(third, &[]).unwrap();
+    let again = join(shop, "ada");
+    assert_eq!([first, second, again].map(|it| card(shop, it).period), periods);
+
+    end(shop, again);
+    let last = join(shop, "ada");
+    shop.refund(second, &[]).unwrap();
+    assert_eq!([first, last].map(|it| card(shop, it).period), [periods[0], periods[2]]);
+    assert_eq!(card(shop, first).status, CardStatus::Active);
 }
 
 #[test]
@@ -133,8 +180,7 @@ fn restore_does_not_resume_an_ended_membership() {
     set_months(shop, 12);
     let order = join(shop, "ada");
     let mut state = shop.sale.export();
-    let cards = vec![CardChange { order, place: 0, period: None, is_ended: Some(true) }];
-    shop.run(Service::ChangeMemberships { change: MembershipChange::Cards { cards } });
+    end(shop, order);
     Arc::make_mut(state.extensions.memberships.as_mut().unwrap()).keep_later(shop.sale.memberships().unwrap());
     shop.sale = onsale_domain::Sale::restore(state).unwrap();
     assert_eq!(card(shop, order).status, CardStatus::Ended);

@@ -14,13 +14,14 @@ use onsale_core::ticket::{Ticket, TicketNumber};
 
 use super::{CardKey, Day, Memberships, Period, Plan, Term};
 use crate::orders::ticket_numbers::NumberEnding;
-use crate::orders::vault::{Envelope, Origin};
+use crate::orders::vault::{Envelope, Origin, Tag};
 use crate::sale::Sale;
 use crate::sale::parts::{Contacts, MemberCards};
 
 /// The place under which an order's period is stored. It applies to the cards without a record of their own.
 const WHOLE_ORDER: u16 = u16::MAX;
-/// A card can be renewed this long before it ends, but at most 10 days for each month of its term.
+/// Before `Feature::ConsecutiveRenewals`, a card could be renewed only this long before it ended, and at most 10 days
+/// for each month of its term.
 const RENEWAL_DAYS: u16 = 60;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +31,8 @@ pub(crate) struct Record {
     ended_on: Option<Day>,
     is_ended: bool,
     renewed_by: Option<OrderId>,
+    /// The card of `renewed_by` that follows this one. Needs `Feature::ConsecutiveRenewals`.
+    renewal_place: Option<u16>,
 }
 
 /// An import sets the period before it creates the order.
@@ -103,7 +106,7 @@ pub struct PlanCards {
     pub refusal: Option<Reason>,
 }
 
-stored!(Record: period [870: 1 ended_on] is_ended renewed_by);
+stored!(Record: period [870: 1 ended_on, 2 renewal_place] is_ended renewed_by);
 stored!(CardChange: order place period is_ended);
 stored!(Redating: order place before after);
 stored!(CardStatus: 1 Active, 2 Upcoming, 3 Expired, 4 Ended, 5 Suspended);
@@ -134,7 +137,7 @@ impl CardStatus {
 
 impl Record {
     fn new(period: Period) -> Record {
-        Record { period, ended_on: None, is_ended: false, renewed_by: None }
+        Record { period, ended_on: None, is_ended: false, renewed_by: None, renewal_place: None }
     }
 }
 
@@ -163,7 +166,8 @@ impl Sale {
 
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {
         let (plan, Ticket { order, number, .. }) = (self.membership_plan()?, *ticket);
-        let Record { period, is_ended, renewed_by, .. } = self.member_cards().card_record(order, number.place)?;
+        let record = self.member_cards().card_record(order, number.place)?;
+        let Record { period, is_ended, .. } = record;
         let today = plan.day(now_ms);
         let status = match self.entry_block_reason(ticket) {
             _ if is_ended => CardStatus::Ended,
@@ -173,13 +177,20 @@ impl Sale {
             None if today > period.last => CardStatus::Expired,
             None => CardStatus::Active,
         };
+        let renews_early = self.has(Feature::ConsecutiveRenewals);
         let is_due = match plan.term {
             Term::Fixed { period: next } => next.last > period.last,
+            Term::FromPurchase { .. } if renews_early => true,
             Term::FromPurchase { months } => {
                 period.last.saturating_sub(today) < RENEWAL_DAYS.min(months.saturating_mul(10))
             }
         };
-        let renewal = renewed_by.filter(|it| self.exchange_family(*it).into_iter().any(|it| self.is_paid(it)));
+        let is_renewable = match status {
+            CardStatus::Active | CardStatus::Expired => true,
+            CardStatus::Upcoming => renews_early,
+            CardStatus::Ended | CardStatus::Suspended => false,
+        };
+        let renewal = self.renewal_of(record);
         Some(Card {
             key: hash_key((self.order_book().first_order(order), number.place).to_bytes()) as u64,
             order,
@@ -193,12 +204,32 @@ impl Sale {
             period,
             status,
             is_superseded: renewal
-                .and_then(|it| self.member_cards().card_record(it, WHOLE_ORDER))
+                .and_then(|(order, place)| self.member_cards().card_record(order, place))
                 .is_some_and(|it| it.period.first <= today),
-            can_renew: is_due && matches!(status, CardStatus::Active | CardStatus::Expired) && renewal.is_none(),
+            can_renew: is_due && is_renewable && renewal.is_none(),
             contact: self.vault.envelope(self.contacts().card_contact(ticket)).cloned(),
             holder: self.holder(number).cloned(),
         })
+    }
+
+    /// Returns the order and the place of the card that renews another, unless it has been refunded or ended.
+    fn renewal_of(&self, record: Record) -> Option<(OrderId, u16)> {
+        let order = record.renewed_by?;
+        let mut paid = self.exchange_family(order).into_iter().filter(|it| self.is_paid(*it));
+        let Some(place) = record.renewal_place else {
+            return paid.next().map(|_| (order, WHOLE_ORDER));
+        };
+        // An exchange gives the card a place in another order.
+        let has_card = |it: OrderId| {
+            it != order || self.tickets(it).unwrap_or_default().iter().any(|ticket| ticket.number.place == place)
+        };
+        let is_ended = self.member_cards().card_record(order, place).is_some_and(|it| it.is_ended);
+        (!is_ended && paid.any(has_card)).then_some((order, place))
+    }
+
+    /// Returns the cards of the email address with this tag.
+    pub(super) fn cards_of_address(&self, address: Tag) -> Vec<Card> {
+        self.cards_of(&self.vault.tagged(address, 0).collect(), self.now_ms)
     }
 
     /// Returns the cards that belong to these entries of the vault.
@@ -222,22 +253,34 @@ impl Sale {
         }
     }
 
-    /// Lets an order's cards renew the due cards of the same email address. The new cards gain the days that were left.
+    /// Lets an order's cards renew those of the same email address. Each new card has its own days, which follow the old
+    /// card's, so a refund of either takes nothing from the other.
     pub(crate) fn renew_cards(&mut self, order: OrderId) {
         let Some(term) = self.membership_plan().map(|it| it.term) else { return };
         let address = self.contact(order).map_or(0, |it| it.tags.mail);
         if address == 0 || self.order_book().first_order(order) != order || self.is_imported(order) {
             return;
         }
-        let cards = self.cards_of(&self.vault.tagged(address, 0).collect(), self.now_ms);
+        let cards = self.cards_of_address(address);
         let (new, mut old): (Vec<Card>, Vec<Card>) = cards.into_iter().partition(|it| it.order == order);
         old.retain(|it| it.can_renew);
         old.sort_by_key(|it| std::cmp::Reverse(it.period.last));
         for (new, old) in new.into_iter().filter(|it| it.status != CardStatus::Ended).zip(old) {
-            let last = term.period_from(old.period.last.saturating_add(1)).last.max(new.period.last);
+            let (place, next_day) = (new.number.place, old.period.last.saturating_add(1));
+            let (period, renewal_place) = if !self.has(Feature::ConsecutiveRenewals) {
+                (Period { last: term.period_from(next_day).last.max(new.period.last), ..new.period }, None)
+            } else if self.memberships().is_some_and(|it| it.cards.get((order, place)).is_some()) {
+                // The card has dates of its own already, and is only getting an address, as after an erasure.
+                continue;
+            } else if next_day > new.period.first {
+                (term.period_from(next_day), Some(place))
+            } else {
+                (new.period, Some(place))
+            };
+            let renewed = Record { renewed_by: Some(order), renewal_place, ..Record::new(old.period) };
             let all = self.memberships_mut();
-            all.put_card((order, new.number.place), Record::new(Period { last, ..new.period }));
-            all.put_card((old.order, old.number.place), Record { renewed_by: Some(order), ..Record::new(old.period) });
+            all.put_card((order, place), Record::new(period));
+            all.put_card((old.order, old.number.place), renewed);
         }
     }
 
