@@ -45,6 +45,7 @@ impl Sale {
                 self.after_sale.header.reminded = number.saturating_add(1);
             }
         }
+        self.remind_members(BATCH_MAX);
         self.sweep_slow_payments(BATCH_MAX, changes);
         self.notify_waitlist();
         self.expire_groups(BATCH_MAX, changes);

@@ -127,6 +127,10 @@ pub enum OutboxTopic {
     },
     /// The holder of a season ticket is invited to renew it. Only email carries this.
     RenewalInvited,
+    /// A membership card ends soon, and has not been renewed. Only email carries this.
+    MembershipEnding {
+        place: u16,
+    },
     /// A day of the buyer's pass is cancelled. Only email carries this.
     PassShortened,
     /// A ticket got its holder's name after the buyer had been sent it. Only email carries this.
@@ -229,7 +233,8 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
-    23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage };
+    23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage },
+    60 MembershipEnding { place };
     write
         Self::RenewalInvited => Self::HolderNamed { place: 0xffff },
         Self::PassShortened => Self::HolderNamed { place: 0xfffe },

@@ -9,6 +9,7 @@ mod cards;
 mod list_membership_plan;
 mod period;
 mod presale;
+mod reminders;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -77,11 +78,12 @@ pub struct Memberships {
     cards_by_hold: ChunkedSet<(HoldId, CardKey)>,
     /// Each card's last scan.
     visits: Table<CardKey, Visit>,
+    reminders: reminders::Reminders,
 }
 
 stored!(Plan: class term tickets_per_event [722: 1 needs_place] entry offsets);
 stored!(MembershipChange: 1 Plan { plan }, 2 Cards { cards }, 3 ImportedDates { import cards });
-stored!(Memberships: plan cards last_day classes claims holds_by_card cards_by_hold visits);
+stored!(Memberships: [901: 1 reminders] plan cards last_day classes claims holds_by_card cards_by_hold visits);
 
 impl Plan {
     pub(crate) fn is_valid(&self) -> bool {
@@ -114,13 +116,14 @@ impl Memberships {
         Some(Arc::new(Memberships { plan: Some(self.plan.clone()?), ..Memberships::default() }))
     }
 
-    /// Applies the rules of a point-in-time restore: the later dates and endings of cards are kept, as are visits.
+    /// Applies the rules of a point-in-time restore: later dates, endings, visits and reminders are kept.
     pub fn keep_later(&mut self, later: &Memberships) {
         self.plan = self.plan.take().or_else(|| later.plan.clone());
         for (card, record) in later.cards.iter() {
             self.put_card(card, record);
         }
         self.visits.clone_from(&later.visits);
+        self.reminders.keep_later(&later.reminders);
     }
 }
 
@@ -176,6 +179,7 @@ impl Sale {
             own.put_card(card, own.cards.get(card).unwrap_or(record));
         }
         own.reinstate_claims(recorded);
+        own.reminders.keep_later(&recorded.reminders);
     }
 }
 

@@ -7,6 +7,7 @@ use onsale_core::ids::{BuyerId, HoldId, OrderId};
 use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Service};
+use onsale_domain::orders::outbox::OutboxTopic;
 use onsale_domain::promotions::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge, parse_time};
@@ -126,6 +127,61 @@ fn refunded_or_ended_renewal_takes_only_its_own_days() {
     shop.refund(second, &[]).unwrap();
     assert_eq!([first, last].map(|it| card(shop, it).period), [periods[0], periods[2]]);
     assert_eq!(card(shop, first).status, CardStatus::Active);
+}
+
+/// Lets days pass with their background work, and returns the orders of all reminders so far.
+fn reminded_after(shop: &mut Shop, days: u64) -> Vec<OrderId> {
+    shop.now_ms += days * DAY_MS;
+    while shop.sale.is_sweep_due(shop.now_ms) {
+        assert!(shop.sale.has_background_work());
+        shop.run(Service::SweepOrders);
+    }
+    let entries = (0..shop.sale.outbox_len()).filter_map(|it| shop.sale.outbox_entry(it));
+    let reminders = entries.filter(|it| matches!(it.topic, OutboxTopic::MembershipEnding { .. }));
+    reminders.filter_map(|it| shop.sale.nth_order(it.subject)).collect()
+}
+
+#[test]
+fn member_is_reminded_once_unless_the_card_is_renewed_or_over() {
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    set_months(shop, 1);
+    join(shop, "lapsed");
+    set_months(shop, 12);
+    let [due, _, _, ended, erased, refunded] = ["ada", "bob", "bob", "cy", "dee", "eve"].map(|name| join(shop, name));
+    let (pair, contact) = (shop.buy(2, ""), Some(envelope("fay", |tags, tag| tags.mail = tag)));
+    shop.run(Service::DescribeOrder { order: pair, contact, referral: String::new() });
+    end(shop, ended);
+    let numbers = Vec::from_iter(shop.sale.contact_number(erased));
+    shop.run(Service::EraseEnvelopes { numbers });
+    shop.refund(refunded, &[]).unwrap();
+
+    assert_eq!(reminded_after(shop, 334), []);
+    let mut earlier = shop.sale.export();
+    assert_eq!(reminded_after(shop, 1), [due, pair]);
+    assert_eq!(reminded_after(shop, 1), [due, pair]);
+
+    // A queued reminder is dropped after a renewal, and is not repeated after the renewal's refund.
+    let number = card(shop, due).number;
+    assert!(shop.sale.card_to_renew(number).is_some());
+    let renewal = join(shop, "ada");
+    assert!(shop.sale.card_to_renew(number).is_none());
+    shop.refund(renewal, &[]).unwrap();
+    assert_eq!(reminded_after(shop, 1), [due, pair]);
+
+    Arc::make_mut(earlier.extensions.memberships.as_mut().unwrap()).keep_later(shop.sale.memberships().unwrap());
+    shop.sale = onsale_domain::Sale::restore(earlier).unwrap();
+    assert_eq!(reminded_after(shop, 1), []);
+}
+
+#[test]
+fn reminders_start_with_their_log_level() {
+    for (level, count) in [(4, 0), (NEWEST_LEVEL, 1)] {
+        let shop = &mut Shop::at_level(level, PRICES, "");
+        set_months(shop, 1);
+        join(shop, "ada");
+        assert_eq!(reminded_after(shop, 15), []);
+        assert_eq!(reminded_after(shop, 10).len(), count);
+    }
 }
 
 #[test]

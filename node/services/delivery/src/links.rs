@@ -63,6 +63,25 @@ impl OwnShop {
         Some(format!("{origin}{}", path?))
     }
 
+    /// Returns the page on which this shop sells an event, also for a contact that a counter or an import has stored
+    /// without a link. Returns `None` if the shop's address is unknown.
+    pub(crate) fn purchase_link(
+        &self,
+        router: &ClusterRouter,
+        stored: &str,
+        seller: PartnerId,
+        event_id: SaleId,
+    ) -> Option<String> {
+        let map = router.map()?;
+        let partner = self.partner(&map)?;
+        let announced = router.shops()?.of(partner, &map.sales.get(&event_id.0)?.organiser);
+        // Another seller's link leads to its own site.
+        let end = stored.match_indices('/').nth(2).filter(|_| seller == partner).map_or(0, |(at, _)| at);
+        let own_url = Some(self.url.as_str()).filter(|it| !it.is_empty());
+        let origin = current_origin(&stored[..end], own_url, &announced);
+        (!origin.is_empty()).then(|| format!("{origin}/e/{}/tickets", event_id.0))
+    }
+
     /// Returns the origin that now serves the buyers of a stored one.
     pub fn origin(&self, router: &ClusterRouter, stored: &str, partner: PartnerId, organiser: &str) -> Option<String> {
         let (map, announced) = (router.map()?, router.shops()?.of(partner, organiser));
@@ -71,11 +90,15 @@ impl OwnShop {
 
     /// Returns the shop's URL, if it sells as this partner.
     fn url_for(&self, map: &Map, partner: PartnerId) -> Option<&str> {
-        let own_partner = match onsale_auth::key::parse(&self.api_key) {
+        (self.partner(map)? == partner).then_some(self.url.as_str())
+    }
+
+    /// Returns the partner as which the shop sells.
+    fn partner(&self, map: &Map) -> Option<PartnerId> {
+        Some(PartnerId(match onsale_auth::key::parse(&self.api_key) {
             Some(key) => map.keys.get(key.key_id)?.partner,
             None => u32::from(ID),
-        };
-        (own_partner == partner.0).then_some(self.url.as_str())
+        }))
     }
 }
 

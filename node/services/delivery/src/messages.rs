@@ -90,7 +90,10 @@ impl Draft {
             (PayloadKind::Accounting | PayloadKind::Paper, _)
             | (
                 PayloadKind::Orders | PayloadKind::Sms,
-                OutboxTopic::HolderNamed { .. } | OutboxTopic::RenewalInvited | OutboxTopic::PassShortened,
+                OutboxTopic::HolderNamed { .. }
+                | OutboxTopic::RenewalInvited
+                | OutboxTopic::MembershipEnding { .. }
+                | OutboxTopic::PassShortened,
             )
             | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) => {
                 return None;
@@ -210,11 +213,15 @@ impl Draft {
         Ok(())
     }
 
-    /// Renews the link in the decrypted contact, if it leads to Onsale's own shop.
+    /// Renews the link in the decrypted contact, if it leads to Onsale's own shop. A reminder to renew a membership
+    /// leads to the page that sells it.
     pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: SaleId) {
         if let (Some(shop), &Subject::Notice(_, _, partner, target)) = (shop, &self.subject) {
             let target = LinkTarget { event_id, ..target };
-            if let Some(link) = shop.link(router, &self.to.order_url, partner, target) {
+            let stored = &self.to.order_url;
+            let is_reminder = matches!(self.entry.topic, OutboxTopic::MembershipEnding { .. });
+            let to_renew = is_reminder.then(|| shop.purchase_link(router, stored, partner, event_id)).flatten();
+            if let Some(link) = to_renew.or_else(|| shop.link(router, stored, partner, target)) {
                 self.to.order_url = link;
             }
         }
@@ -312,6 +319,7 @@ impl Draft {
             (_, OutboxTopic::GiftCameBack { .. }) => "ticket.given_back",
             (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",
             (_, OutboxTopic::RenewalInvited) => "season.renewal_offered",
+            (_, OutboxTopic::MembershipEnding { .. }) => "membership.ending",
             (_, OutboxTopic::PassShortened) => "ticket.day_cancelled",
             (_, OutboxTopic::WaitlistJoined) => "visitor.waitlisted",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",

@@ -3,6 +3,7 @@
 
 mod contract;
 pub(crate) mod facts;
+mod membership;
 mod money;
 mod season;
 mod slow_payment;
@@ -155,6 +156,7 @@ impl Writer<'_> {
                 let (season, time) = (&invitation.season, self.time(invitation.period.until_ms));
                 self.phrased("season_renewal", &[("name", season), ("time", &time)])
             }
+            Occasion::MembershipEnding { ends_ms } => self.membership_ending(ends_ms),
             Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
             Occasion::WaitlistReserved { until_ms } if !self.format.is_sms() => {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])

@@ -139,6 +139,7 @@ impl Sale {
     pub fn is_sweep_due(&self, now_ms: u64) -> bool {
         // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)
+            || self.has_card_reminders_at(now_ms)
             || self.order_terms().slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
             || (self.orders_to_sweep() > 0
@@ -155,6 +156,7 @@ impl Sale {
             && (self.orders_to_sweep() > 0
                 || !self.extensions.plan.to_refund.is_empty()
                 || self.has_reminders_at(u64::MAX)
+                || self.has_card_reminders_at(u64::MAX)
                 || self.order_terms().slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
                 || self.due_group_order(u64::MAX).is_some()

@@ -69,7 +69,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         Withdrawals => when(|sale, _| sale.contract_kind() != ContractKind::Admission),
         CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
-        ConsecutiveRenewals => when(|sale, _| is_selling(sale) && sale.membership_plan().is_some()),
+        ConsecutiveRenewals | MembershipReminders => when(|sale, _| is_selling(sale) && sale.membership_plan().is_some()),
         ResalesWithinLimit => when(|sale, _| resells(sale) && sale.has_person_limits()),
         PartnersAwaitedCap => when(|sale, _| {
             is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)

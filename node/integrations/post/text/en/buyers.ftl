@@ -101,6 +101,11 @@ email-season_renewal-text = You can renew your season ticket for { $name } until
 email-season_renewal-more = Until then, we keep any numbered seats for you. Renew online or at the box office. Anybody with this link can renew your ticket, so keep it private.
 email-season_renewal-button = Renew your season ticket
 
+email-membership_ending-title = Your membership ends soon
+email-membership_ending-text = Your membership of { $event } is valid until { $date }.
+email-membership_ending-more = You can renew it online or at the box office. Use this email address, and you lose none of the days that you have paid for. It does not renew by itself.
+email-membership_ending-button = Renew your membership
+
 email-exchange-title = Tickets exchanged
 email-exchange-text = Your exchange for { $event } is complete. The tickets that you gave back are no longer valid.
 email-exchange-more = Their value, less any exchange fee, was counted towards the new tickets below.

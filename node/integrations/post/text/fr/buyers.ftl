@@ -100,6 +100,11 @@ email-season_renewal-text = Vous pouvez renouveler votre abonnement pour { $name
 email-season_renewal-more = D'ici là, nous gardons vos éventuelles places numérotées. Réabonnez-vous en ligne ou au guichet. Quiconque détient ce lien peut renouveler votre abonnement : ne le partagez pas.
 email-season_renewal-button = Renouveler votre abonnement
 
+email-membership_ending-title = Votre adhésion se termine bientôt
+email-membership_ending-text = Votre adhésion à { $event } est valable jusqu'au { $date }.
+email-membership_ending-more = Vous pouvez la renouveler en ligne ou au guichet. Utilisez cette adresse e-mail pour ne perdre aucun jour déjà payé. Elle ne se renouvelle pas automatiquement.
+email-membership_ending-button = Renouveler votre adhésion
+
 email-exchange-title = Billets échangés
 email-exchange-text = Votre échange pour { $event } est effectué. Les billets que vous avez rendus ne sont plus valables.
 email-exchange-more = Leur valeur, moins les éventuels frais d'échange, a été déduite du prix des nouveaux billets ci-dessous.

@@ -98,6 +98,11 @@ email-season_renewal-text = 您可在 { $time } 前续订“{ $name }”套票�
 email-season_renewal-more = 在此之前，我们将为您保留原有的对号座位。您可在线或到售票处续订。持有此链接的人均可续订，请勿转发。
 email-season_renewal-button = 续订套票
 
+email-membership_ending-title = 会员资格即将到期
+email-membership_ending-text = 您的“{ $event }”会员资格有效期至 { $date }。
+email-membership_ending-more = 您可在线或到售票处续费。使用此邮箱续费，已付费的天数不会损失。会员资格不会自动续期。
+email-membership_ending-button = 续费会员
+
 email-exchange-title = 换票成功
 email-exchange-text = 您的“{ $event }”门票已更换，换出的门票已失效。
 email-exchange-more = 原票款在扣除换票费（如有）后，已用于抵扣以下新门票。

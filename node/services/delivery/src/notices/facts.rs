@@ -97,6 +97,10 @@ pub enum Occasion {
     PassShortened(BTreeSet<u16>),
     /// An invitation to renew a season ticket, with its renewal code.
     Renewal(Arc<onsale_domain::packages::seasons::renewal::Invitation>, u128),
+    /// A reminder to renew a membership card, with its last moment.
+    MembershipEnding {
+        ends_ms: u64,
+    },
     WaitlistJoined,
     WaitlistReserved {
         until_ms: u64,
@@ -208,6 +212,7 @@ impl Occasion {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
             Occasion::Renewal(..) => Some("season.renewal_offered"),
+            Occasion::MembershipEnding { .. } => Some("membership.ending"),
             Occasion::GiftCancelled => Some("order.returned"),
             Occasion::PassShortened(_) => Some("ticket.day_cancelled"),
             Occasion::WaitlistJoined => Some("visitor.waitlisted"),
@@ -283,6 +288,11 @@ impl Facts {
             // A cancellation makes all the remaining topics obsolete.
             _ if status == EventStatus::Cancelled => return None,
             OutboxTopic::PassShortened => (shortened_passes(sale, sale.tickets(order()?.id).ok()?)?, None),
+            OutboxTopic::MembershipEnding { place } => {
+                let card = sale.card_to_renew(ticket(place))?;
+                let (_, ends_ms) = *sale.product_of_ticket(&sale.ticket(card.number).ok()?).periods.last()?;
+                (Occasion::MembershipEnding { ends_ms }, Some(place))
+            }
             OutboxTopic::HolderNamed { place } => (Occasion::Issued(IssueReason::Named), Some(place)),
             OutboxTopic::GiftCameBack { place } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {

@@ -187,6 +187,19 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     ]
 }
 
+#[test]
+fn membership_reminder_names_the_local_last_day() {
+    // 23:59 on 1 March in Berlin.
+    let facts = facts(Occasion::MembershipEnding { ends_ms: START_MS + 9 * HOUR_MS / 2 - 1 }, 1);
+    let email = email_as(Format::Email, &facts);
+    assert!(email.text.contains("1 Mar 2031") && email.text.contains("Renew your membership"), "{}", email.text);
+    assert!(email.attachments.is_empty());
+    for tag in ["de", "es", "fr", "ja", "zh"] {
+        let text = write(&facts, &context(), &recipient(tag), Format::Text).email().text;
+        assert!(text.contains("2031") && !text.contains("membership"), "{text}");
+    }
+}
+
 fn render(name: &str, facts: &Facts, context: &RenderContext, tag: &str) -> (Email, String) {
     let email = write(facts, context, &recipient(tag), Format::Email).email();
     let sms = write(facts, context, &recipient(tag), Format::Sms).sms();
