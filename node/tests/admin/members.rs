@@ -1,5 +1,6 @@
 //! Memberships at the counter and the door, through the HTTP API.
 
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode};
@@ -101,6 +102,20 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     assert_eq!(scan(node, event, &code), "revoked");
     node.post(&format!("{order}/refund"), r#"{"reason": "moved"}"#);
     assert_eq!((scan(node, event, &code).as_str(), found()), ("canceled", Value::Null));
+}
+
+#[test]
+fn shop_finds_the_plan_and_its_benefits() {
+    let node = &TestNode::start();
+    let event_id = add_plan(node);
+    let request = pb::GetOfferRequest { event_id, ..Default::default() };
+    let terms =
+        || node.shop_rpc::<pb::GetOfferResponse>("get_offer", request.clone()).unwrap().offer.unwrap().membership;
+    let expected = pb::MembershipTerms { months: 12, tickets_per_event: 2, enters_all: true, ..Default::default() };
+    assert_eq!(terms(), Some(expected));
+    let past = TERMS.replace(r#""months": 12"#, r#""valid_from": "2020-01-01", "valid_until": "2020-12-31""#);
+    node.put(&format!("/v1/events/{event_id}/membership-plan"), &past);
+    assert!(terms().unwrap().is_over);
 }
 
 #[test]

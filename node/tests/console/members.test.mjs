@@ -99,13 +99,22 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await shop.goto(tickets);
   await shop.getByText(/no member tickets left/).waitFor();
 
+  await guest.goto(`${cluster.shop}/en/e/${id}`);
+  await guest.getByRole("link", { name: "Join", exact: true }).click();
+  await guest.getByText(/Free entry: Evening/).waitFor();
+  await guest.getByRole("link", { name: "Join or renew" }).waitFor();
+  await picture(guest, "members-benefits");
+
   await shop.goto(`${cluster.shop}/en/orders`);
   await picture(shop, "members-my-tickets");
   await shop.getByRole("link", { name: "Renew" }).click();
+  await shop.getByText(/Your new card starts on/).waitFor();
   await picture(shop, "members-join");
   await shop.click("#continue");
   await pay(shop);
   await picture(shop, "members-card");
+  assert.match(await shop.innerText("main"), /Not yet valid/);
+  const renewalPage = shop.url();
   assert.doesNotMatch(await shop.innerText("main"), /Return tickets|Exchange tickets|Give away/);
   const [plan] = (await node.call("GET", "/v1/membership-plans")).plans;
   const [renewed] = (await node.call("GET", `/v1/events/${plan.event_id}/members`)).members;
@@ -154,4 +163,10 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await press(dialog, "Replace card");
   await dialog.waitFor({ state: "hidden" });
   assert.match(await scan(phone, "88001"), /replaced/);
+
+  const card = `/v1/events/${plan.event_id}/orders/${renewed.order_id}/tickets/1/membership`;
+  await node.call("PATCH", card, { is_ended: true });
+  await shop.goto(renewalPage);
+  await shop.getByText("This card is not valid.").waitFor();
+  assert.equal(await shop.locator(".ticket .qr").count(), 0);
 });

@@ -30,7 +30,7 @@ const follow = (page, selector) => Promise.all([page.waitForEvent("load"), page.
 const submit = (page) => follow(page, "main form[method=post] .button.primary");
 
 async function browse(page, { cluster, url }, id) {
-  for (const path of ["", "/search", "/embed", `/embed/${id}`, "/legal/terms"]) await open(page, url(path));
+  for (const path of ["", "/search", "/join", "/embed", `/embed/${id}`, "/legal/terms"]) await open(page, url(path));
   for (const path of ["", "/waitlist", "/gift-card", "/tickets?view=list", "/tickets?view=map"]) {
     await open(page, url(`/e/${id}${path}`));
   }

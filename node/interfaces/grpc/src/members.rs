@@ -1,9 +1,12 @@
-//! `CheckMember`: finds a verified buyer's memberships, and applies one to a hold.
+//! `CheckMember`: finds a verified buyer's memberships, and applies one to a hold. Also converts cards and terms for
+//! other responses.
 
 use onsale_core::ids::{HoldId, SaleId};
+use onsale_core::rejection::Phase;
+use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::promotions::memberships::{Card, Term};
+use onsale_domain::promotions::memberships::{Card, Plan, Term};
 use onsale_engine::customers::{Customers, address_key};
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
@@ -38,16 +41,8 @@ pub(crate) async fn check(
     let mut response = pb::CheckMemberResponse::default();
     // A membership plan is sold as an event of its own.
     for (plan, found) in &cards {
-        response.cards.extend(found.cards.iter().map(|card: &Card| pb::MembershipCard {
-            event_id: plan.0,
-            order_id: output::id(card.order.0),
-            place: u32::from(card.number.place) + 1,
-            member_class: found.plan.class.as_str().into(),
-            status: card.status.name().into(),
-            first_day: card.period.first.into(),
-            last_day: card.period.last.into(),
-            can_renew: card.can_renew && found.is_on_sale,
-        }));
+        let cards = found.cards.iter().map(|card| card_message(*plan, &found.plan, card));
+        response.cards.extend(cards.map(|it| pb::MembershipCard { can_renew: it.can_renew && found.is_on_sale, ..it }));
     }
     if let Some((member, tickets_left)) = &benefit {
         (response.member, response.tickets_left) = (member.class.as_str().into(), *tickets_left);
@@ -59,10 +54,39 @@ pub(crate) async fn check(
     Ok(response)
 }
 
-pub(crate) fn terms(sale: &Sale) -> Option<pb::MembershipTerms> {
-    let (months, first, last) = match sale.membership_plan()?.term {
+/// Returns the state of a ticket that is a membership card.
+pub(crate) fn card(sale: &Sale, event_id: SaleId, ticket: &Ticket, now_ms: u64) -> Option<pb::MembershipCard> {
+    let card = card_message(event_id, sale.membership_plan()?, &sale.member_card(ticket, now_ms)?);
+    Some(pb::MembershipCard { can_renew: card.can_renew && sale.phase_at(now_ms) == Phase::Open, ..card })
+}
+
+fn card_message(event_id: SaleId, plan: &Plan, card: &Card) -> pb::MembershipCard {
+    pb::MembershipCard {
+        event_id: event_id.0,
+        order_id: output::id(card.order.0),
+        place: u32::from(card.number.place) + 1,
+        member_class: plan.class.as_str().into(),
+        status: card.status.name().into(),
+        first_day: card.period.first.into(),
+        last_day: card.period.last.into(),
+        can_renew: card.can_renew,
+    }
+}
+
+pub(crate) fn terms(sale: &Sale, now_ms: u64) -> Option<pb::MembershipTerms> {
+    let plan = sale.membership_plan()?;
+    let (months, first, last) = match plan.term {
         Term::Fixed { period } => (0, period.first, period.last),
         Term::FromPurchase { months } => (months, 0, 0),
     };
-    Some(pb::MembershipTerms { months: months.into(), first_day: first.into(), last_day: last.into() })
+    let today = plan.day(now_ms);
+    Some(pb::MembershipTerms {
+        months: months.into(),
+        first_day: first.into(),
+        last_day: last.into(),
+        is_over: plan.term.period_from(today).last < today,
+        tickets_per_event: plan.tickets_per_event.into(),
+        enters_all: plan.entry.is_none(),
+        entry_event_ids: plan.entry.iter().flatten().map(|it| it.0).collect(),
+    })
 }

@@ -163,7 +163,7 @@ fn limits_and_terms(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOff
         real_names: privacy.real_names,
         member_classes: Vec::from_iter(sale.member_classes()),
         presale_until_ms: Some(sale.presale_until_ms()).filter(|at_ms| *at_ms > now_ms).unwrap_or(0),
-        membership: crate::members::terms(sale),
+        membership: crate::members::terms(sale, now_ms),
         sells_gift_cards: sale.sells_gift_cards(),
         questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),

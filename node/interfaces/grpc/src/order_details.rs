@@ -57,6 +57,11 @@ pub(crate) async fn get(
                 let actions_at_ms = message.with_actions.then_some(now_ms);
                 let mut read = EncryptedDetails::read(sale, event_id, id, reader.partner, actions_at_ms)?;
                 read.details.invoices = invoices::issued(sale, event_id, id, history);
+                if sale.membership_plan().is_some() {
+                    for (actions, ticket) in read.details.tickets.iter_mut().zip(sale.tickets(id).unwrap_or_default()) {
+                        actions.membership = crate::members::card(sale, event_id, &ticket, now_ms);
+                    }
+                }
                 if is_own_shop {
                     read.follow_correction(sale, id);
                 }
@@ -141,6 +146,7 @@ impl EncryptedDetails {
                 recipient_entry: accepted.map(|it| it.entry.clone()).unwrap_or_default(),
                 gift,
                 recipient_url: String::new(),
+                membership: None,
             }
         });
         let season = sale.season(id).filter(|season| season.standing != SeasonStatus::Unsold);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use onsale_auth::Caller;
 use onsale_core::ids::SaleId;
+use onsale_engine::customers::Customers;
 use onsale_engine::profile::Profile;
 use onsale_map::Map;
 use onsale_proto::channel::v1::{GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse};
@@ -12,9 +13,13 @@ use tonic::{Request, Status};
 use crate::call::RequestHead;
 use crate::{CallCategory, Port, reads, status};
 
-pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfileResponse, Status> {
+pub async fn get(port: &Port, request: Request<GetProfileRequest>) -> Result<GetProfileResponse, Status> {
     let GetProfileRequest { event_id, language } = request.get_ref();
-    let (map, organiser) = organiser(port, request, SaleId(*event_id))?;
+    let (map, organiser) = organiser(port, &request, SaleId(*event_id))?;
+    let plans = match Customers::of(port.router().as_ref()) {
+        Some(customers) => Box::pin(customers.published_plans(&organiser)).await,
+        None => Vec::new(),
+    };
     let profile = Profile::listed(&map, &organiser);
     Ok(GetProfileResponse {
         message: profile.message(language).to_owned(),
@@ -24,6 +29,7 @@ pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfi
         accessibility: profile.text(language, |it| &it.accessibility).to_owned(),
         languages: map.offered_languages(&organiser),
         is_test_copy: map.is_copy(),
+        membership_event_ids: plans.into_iter().map(|it| it.0).collect(),
         name: profile.name,
         color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),

@@ -93,9 +93,9 @@ fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) 
         corrections::correct, corrections::disown, corrections::get, corrections::get_invoices,
         members::check, order_list::list, privacy::erase, privacy::export, referrals::attach, revoked_tokens::revoke,
         other_date::exchange, other_date::quote, probe::run, profile::upload, quotes::deal_or_gift_card,
-        shops::announce, visits::report, withdrawal::withdraw,
+        profile::get, shops::announce, visits::report, withdrawal::withdraw,
     } synchronous {
-        feature_flags::get, privacy::erasure, profile::get, revoked_tokens::list, sign_in::send_link,
+        feature_flags::get, privacy::erasure, revoked_tokens::list, sign_in::send_link,
     }}
     handlers
 }

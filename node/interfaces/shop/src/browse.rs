@@ -15,7 +15,7 @@ mod shortcuts;
 mod status;
 
 pub(crate) use self::event::has_resale;
-pub use self::status::Status;
+pub use self::status::{Status, price};
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {

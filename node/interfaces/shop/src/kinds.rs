@@ -67,7 +67,7 @@ async fn page(cx: Context) -> Reply {
         Err(path) => return Ok(Response::redirect(&path)),
     };
     picker.sale = crate::checkout::on_sale(&cx, Arc::clone(&picker.sale)).await?;
-    picker.is_open &= !picker.sale.is_closed_to_viewer();
+    picker.is_open &= !picker.sale.is_closed_to_viewer() && !crate::members::join::is_over(&picker.sale);
     // The "apply" button submits a promo code. Reload the page with the buyer's choices, without holding tickets.
     if cx.is_post() && cx.has("apply") {
         let fields = cx.fields().iter().map(|(name, value)| (name.as_str(), value.as_str()));
@@ -108,7 +108,7 @@ async fn page(cx: Context) -> Reply {
         Err(error) => (false, Some(picker.problem(error, None)?)),
     };
     groups::restrict(&cx, &inventory, &mut products);
-    let has_products = !products.is_empty();
+    let has_products = !products.is_empty() && !crate::members::join::is_over(&picker.sale);
     products.retain(|product| !product.prices.is_empty());
     if total::is_requested(&cx) {
         let selection =
@@ -143,6 +143,8 @@ async fn page(cx: Context) -> Reply {
         "seats.none_left"
     } else if picker.sale.offer.sells_gift_cards {
         "gift_card.choose"
+    } else if picker.sale.offer.membership.is_some() {
+        "members.choose"
     } else {
         "kinds.title"
     };

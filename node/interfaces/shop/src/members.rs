@@ -1,5 +1,7 @@
 //! Gives a signed-in member their ticket types and prices, and tells everybody else about a presale.
 
+pub(crate) mod join;
+
 use crate::offer::{self, Sale, Viewer};
 use crate::prelude::*;
 use crate::sign_in;
@@ -16,7 +18,10 @@ fn has_benefits(sale: &Sale) -> bool {
 
 /// Looks up the buyer's membership. With `attach`, the engine also applies it to the hold.
 async fn check(cx: &Context, sale: &Sale, hold_id: Bytes, attach: bool) -> Result<api::CheckMemberResponse, Error> {
-    let Some(mail) = address(cx, sale) else {
+    // The buyer of a membership is told about the card that they have.
+    let is_joining = sale.offer.membership.is_some() && !attach;
+    let mail = if is_joining { sign_in::email(cx) } else { address(cx, sale) };
+    let Some(mail) = mail else {
         return Ok(api::CheckMemberResponse::default());
     };
     sign_in::limit_client(cx, &LOOKUPS, sign_in::WHOLE_SHOP, 1)?;
@@ -31,9 +36,14 @@ pub async fn on_sale(cx: &Context, sale: Arc<Sale>, hold_id: Bytes) -> Result<Ar
     let is_named = |card: &api::MembershipCard| {
         sale.offer.member_classes.iter().any(|it| it.eq_ignore_ascii_case(&card.member_class))
     };
+    let upcoming = found.cards.iter().filter(|it| it.status == "upcoming" && is_named(it));
+    let own = found.cards.iter().filter(|it| it.event_id == sale.event.event_id && is_usable(it));
+    let is_member = found.cards.iter().any(|it| it.status == "active" && is_named(it));
     let viewer = Viewer {
-        is_unknown,
-        is_member: found.cards.iter().any(|it| it.status == "active" && is_named(it)),
+        is_unknown: is_unknown && has_benefits(&sale),
+        is_member,
+        first_day: upcoming.map(|it| it.first_day).min().filter(|_| !is_member),
+        last_day: own.map(|it| it.last_day).max(),
         class: found.member,
         tickets_left: found.tickets_left,
     };
@@ -86,21 +96,42 @@ pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
             (ui::notice(Tone::Info, cx.t("members.used")))
         } @else if viewer.is_unknown {
             (ui::notice(Tone::Warning, cx.t("members.unknown")))
+        } @else if let Some(first_day) = viewer.first_day {
+            (ui::notice(Tone::Info, cx.tf("members.upcoming", &[("date", &day(cx, first_day))])))
         } @else if let Some(email) = address(cx, sale) {
             p.small.muted { (cx.tf("members.none", &[("email", &email)])) }
         } @else if has_benefits(sale) {
             p { a href=(sign_in::url(cx, &next, event_id)) { (cx.t("members.sign_in")) } }
         }
-        @if let Some(terms) = &offer.membership {
-            (ui::notice(Tone::Info, html! {
-                @if terms.months > 0 { (cx.tn("members.months", terms.months)) } @else { (validity(cx, terms.first_day, terms.last_day)) }
-                " " (cx.t("members.address"))
-            }))
-        }
+        @if let Some(terms) = &offer.membership { (join::notice(cx, sale, terms, &next)) }
+    }
+}
+
+/// Returns whether a card is valid now, or will be.
+pub(crate) fn is_usable(card: &api::MembershipCard) -> bool {
+    matches!(card.status.as_str(), "active" | "upcoming")
+}
+
+pub(crate) fn status_badge(cx: &Context, card: &api::MembershipCard) -> Markup {
+    let tone = match card.status.as_str() {
+        "active" => Tone::Success,
+        "upcoming" => Tone::Info,
+        _ => Tone::Warning,
+    };
+    ui::badge(tone, cx.t(&format!("members.status.{}", card.status)))
+}
+
+pub(crate) fn renew_button(cx: &Context, card: &api::MembershipCard) -> Markup {
+    html! {
+        @if card.can_renew { a.button href=(cx.url(format!("/e/{}/tickets", card.event_id))) { (cx.t("members.renew")) } }
     }
 }
 
 pub fn validity(cx: &Context, first_day: u32, last_day: u32) -> String {
-    let [from, until] = [first_day, last_day].map(|day| cx.date(u64::from(day) * 86_400_000, "UTC"));
+    let [from, until] = [first_day, last_day].map(|it| day(cx, it));
     cx.tf("members.period", &[("from", &from), ("until", &until)])
+}
+
+fn day(cx: &Context, days_since_1970: u32) -> String {
+    cx.date(u64::from(days_since_1970) * 86_400_000, "UTC")
 }

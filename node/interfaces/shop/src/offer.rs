@@ -29,6 +29,10 @@ pub struct Viewer {
     pub class: String,
     pub tickets_left: u32,
     pub is_member: bool,
+    /// The first day of a card that gives benefits here, but is not valid yet. Days count from 1 January 1970.
+    pub first_day: Option<u32>,
+    /// If the sale is a membership, the last day that the buyer's cards of it cover.
+    pub last_day: Option<u32>,
     /// The memberships could not be read.
     pub is_unknown: bool,
 }

@@ -6,6 +6,7 @@ use futures::future::join4;
 use super::catalogue::{find, kind_name, search_url};
 use super::status::{self, Status};
 use super::{cards, media, search_engines};
+use crate::members::join;
 use crate::offer::{self, Sale};
 use crate::prelude::*;
 use crate::terms;
@@ -43,14 +44,17 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
     let (terms, dates, related, has_resale) =
         join4(terms, other_dates(&cx, event), related(&cx, event), has_resale(&cx, event)).await;
     let profile = cx.profile(event.event_id, cx.language()).await;
+    let benefits = Box::pin(join::benefits(&cx, &sale)).await;
+    let is_membership = sale.offer.membership.is_some();
     let description = cx.description(event);
     // The main button, as a page name and a label. Omit it if that page could not help the visitor.
     let action = match status::action(&cx, event) {
-        _ if is_preview => None,
+        _ if is_preview || join::is_over(&sale) => None,
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
         Some(("waitlist", _)) if !sale.offer.sends_email => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
         Some(("tickets", _)) if sale.offer.sells_gift_cards => Some(("tickets", cx.t("gift_card.buy"))),
+        Some(("tickets", _)) if is_membership => Some(("tickets", cx.t("members.join"))),
         action => action,
     };
     let body = html! {
@@ -65,11 +69,12 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         @if !is_over { (crate::members::notices(&cx, &sale)) }
         div.split {
             div.stack.loose {
+                @if is_membership && !is_over { section.card { h2 { (cx.t("members.benefits")) } (benefits) } }
                 @if !description.is_empty() {
-                    section.stack { h2 { (cx.t("browse.event.about")) } (ui::paragraphs(description)) }
+                    section.stack { h2 { (cx.t(if is_membership { "members.about" } else { "browse.event.about" })) } (ui::paragraphs(description)) }
                 }
                 (media::gallery(&cx, event))
-                @if !is_over && event.prices.is_some() {
+                @if !is_over && !join::is_over(&sale) && event.prices.is_some() {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &sale))
@@ -86,11 +91,11 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
                     }
                 }
                 (dates)
-                @if !terms.0.is_empty() && !sale.offer.sells_gift_cards { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
+                @if !terms.0.is_empty() && !sale.offer.sells_gift_cards && !is_membership { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
             }
             @if !is_over {
                 div.stack.beside {
-                    @if !sale.offer.sells_gift_cards { (good_to_know(&cx, &sale)) }
+                    @if !sale.offer.sells_gift_cards && !is_membership { (good_to_know(&cx, &sale)) }
                     @if !is_preview { (share(&cx, event)) }
                 }
             }

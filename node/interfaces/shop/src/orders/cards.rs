@@ -1,9 +1,10 @@
-//! The membership cards on `/orders`.
+//! Membership cards: their lines on `/orders`, and the card itself.
 
 use std::collections::BTreeMap;
 
 use super::event;
 use crate::members;
+use crate::order_link::ticket_position;
 use crate::prelude::*;
 
 /// Returns the buyer's cards from each organiser whose undated events they have ordered, the latest first.
@@ -33,14 +34,59 @@ pub fn is_in(card: &api::MembershipCard, listed: &api::ListedOrder) -> bool {
 
 /// `path` leads to the card's code.
 pub fn render(cx: &Context, card: &api::MembershipCard, plan: &api::Event, path: &str) -> Markup {
-    let tone = if card.status == "active" { Tone::Success } else { Tone::Warning };
     html! {
         div.card {
-            div.row.between { b { (cx.title(plan)) } (ui::badge(tone, cx.t(&format!("members.status.{}", card.status)))) }
+            div.row.between { b { (cx.title(plan)) } (members::status_badge(cx, card)) }
             p { (members::validity(cx, card.first_day, card.last_day)) }
             div.row {
                 a.button href=(cx.url(path)) { (cx.t("members.show")) }
-                @if card.can_renew { a.button.primary href=(cx.url(format!("/e/{}/tickets", card.event_id))) { (cx.t("members.renew")) } }
+                (members::renew_button(cx, card))
+            }
+        }
+    }
+}
+
+/// Returns the state of a ticket that is a membership card.
+pub fn of_ticket<'a>(
+    details: &'a api::GetOrderDetailsResponse,
+    ticket: &api::Ticket,
+) -> Option<&'a api::MembershipCard> {
+    details.tickets.iter().find(|it| it.place == ticket_position(ticket))?.membership.as_ref()
+}
+
+/// Renders the card with its state. One that will not be accepted has neither its `code` nor its `buttons`.
+pub fn member_card(
+    cx: &Context,
+    plan: &api::Event,
+    ticket: &api::Ticket,
+    card: &api::MembershipCard,
+    buyer: &str,
+    code: Markup,
+    buttons: Markup,
+) -> Markup {
+    let is_usable = members::is_usable(card);
+    let facts = [
+        (cx.t("members.member"), if ticket.holder.is_empty() { buyer.to_owned() } else { ticket.holder.clone() }),
+        (cx.t("orders.ticket.kind"), cx.type_name(plan, &ticket.ticket_type, &ticket.ticket_type_names)),
+        (cx.t("members.number"), ticket.typed_number.clone()),
+    ];
+    html! {
+        article.ticket {
+            header {
+                p { b { (plan.organiser) } }
+                h2 { (cx.title(plan)) }
+                @if card.status != "ended" { p { (members::validity(cx, card.first_day, card.last_day)) } }
+            }
+            @if is_usable { (code) } @else { p.ticket-note { (cx.t("members.not_valid")) } }
+            footer {
+                p { (members::status_badge(cx, card)) }
+                @if plan.test_mode { p { (ui::badge(Tone::Warning, cx.t("orders.ticket.test"))) } }
+                dl.ticket-facts {
+                    @for (label, value) in facts {
+                        @if !value.is_empty() { div { dt { (label) } dd { (value) } } }
+                    }
+                }
+                div.ticket-buttons.no-print { @if is_usable { (buttons) } (members::renew_button(cx, card)) }
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use futures::future::{join, join_all, join3};
 
-use super::{confirmation, event, invoice, no_tickets_texts, recent, ticket_card};
+use super::{cards, confirmation, event, invoice, no_tickets_texts, recent, ticket_card};
 use crate::order_link::{Order, OrderLink, ticket_position, ticket_title};
 use crate::prelude::*;
 use crate::terms;
@@ -50,6 +50,7 @@ pub async fn page(cx: Context) -> Reply {
     let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
         None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => cx.t("gift_card.yours"),
+        None if order.details.tickets.iter().any(|it| it.membership.is_some()) => cx.t("members.yours"),
         None if is_new => cx.t("orders.thanks"),
         None => cx.t("orders.your_tickets"),
     };
@@ -345,7 +346,10 @@ impl View<'_> {
                 a.button.small href={ (self.path) "/resell?place=" (actions.place) } { (ui::icon("tag")) (cx.t("orders.resell")) }
             }
         };
-        ticket_card::card(cx, self.event, ticket, &order.contact.name, code, buttons)
+        match cards::of_ticket(&order.details, ticket) {
+            Some(card) => cards::member_card(cx, self.event, ticket, card, &order.contact.name, code, buttons),
+            None => ticket_card::card(cx, self.event, ticket, &order.contact.name, code, buttons),
+        }
     }
 
     fn actions(&self) -> Markup {

@@ -2,7 +2,7 @@
 
 pub mod gift;
 
-use super::{event, qr, ticket_card};
+use super::{cards, event, qr, ticket_card};
 use crate::order_link::{self, GiftLink, TicketLink, last_segment};
 use crate::prelude::*;
 use crate::sign_in;
@@ -95,10 +95,19 @@ pub async fn page(cx: Context) -> Reply {
             button.button.small.js-only type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) }
         }
     };
+    let code = codes(&cx, &ticket);
+    let card = match cards::of_ticket(&details, &ticket) {
+        Some(card) => {
+            // A card without a holder is in its buyer's name, unless it was given away.
+            let buyer = details.contact.as_ref().filter(|_| !ticket.is_given).map_or("", |it| it.name.as_str());
+            cards::member_card(&cx, &event, &ticket, card, buyer, code, buttons)
+        }
+        None => ticket_card::card(&cx, &event, &ticket, "", code, buttons),
+    };
     let body = html! {
         h1.sr-only { (cx.t("orders.ticket.title")) }
         (ticket_card::warnings(&cx, &event, &details))
-        div.single-ticket { (ticket_card::card(&cx, &event, &ticket, "", codes(&cx, &ticket), buttons)) }
+        div.single-ticket { (card) }
         @if gift.is_some() && !details.is_event_cancelled && !details.is_read_only {
             p.center.no-print { a.button.small id="gift" href={ (cx.path()) "/gift" } { (ui::icon("undo")) (cx.t("gift.options")) } }
         }

@@ -39,6 +39,8 @@ struct Source<'a> {
     logo_id: &'a str,
     color: &'a str,
     languages: &'a [String],
+    /// One of the organiser's memberships, if it has any.
+    membership_event_id: Option<u64>,
 }
 
 impl Layout {
@@ -53,6 +55,7 @@ impl Layout {
             logo_id: &profile.logo_id,
             color: &profile.color,
             languages: &profile.languages,
+            membership_event_id: profile.membership_event_ids.first().copied(),
         };
         LAYOUTS.get(cache::key(&source), || Arc::new(source.render(cx, Language::offered(profile))))
     }
@@ -112,6 +115,9 @@ impl Source<'_> {
                 }
                 nav aria-label=(cx.t("core.menu")) {
                     a href=(cx.url("/search")) { (ui::icon("search")) span { (cx.t("core.search")) } }
+                    @if let Some(event_id) = self.membership_event_id {
+                        a href={ (cx.url("/join")) "?event=" (event_id) } { (ui::icon("users")) span { (cx.t("members.menu")) } }
+                    }
                     a href=(cx.url("/basket")) { (ui::icon("basket")) span { (cx.t("basket.title")) } }
                     a href=(cx.url("/orders")) { (ui::icon("user")) span { (cx.t("core.my_tickets")) } }
                     @if offered.iter().any(|it| *it != cx.language()) { (Self::language_picker(cx, offered)) }

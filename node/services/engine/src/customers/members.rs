@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
@@ -17,17 +18,21 @@ use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
 use onsale_domain::customers::{Customer, Key, Lookup, NodeCall};
 use onsale_domain::promotions::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
+use onsale_map::{SaleEntry, SaleState};
 use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
 use super::{CONTACTS_MAX, Customers, Unavailable, belongs_to, key_of, leading_replica, run_all};
 use crate::archive::ArchiveSummary;
 use crate::offer::Offer;
+use crate::organisers::Freshness;
 use crate::privacy::MasterKeys;
 use crate::routing::{Router as _, read_failed};
 
 /// The most cards of one class that add to a person's allowance.
 const CARDS_MAX: usize = 100;
+/// Every page of a shop waits for the published plans when its cache has expired.
+const PUBLISHED_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Cards by the ID of their plan.
 pub type Cards = Vec<(SaleId, PlanCards)>;
@@ -37,6 +42,28 @@ impl Customers {
         let plans = self.query(organiser, &ListPlans).await?;
         let map = self.cluster.map();
         Ok(Vec::from_iter(plans.into_iter().filter(|it| belongs_to(&map, *it, organiser))))
+    }
+
+    /// Returns the plans that a shop may advertise, or none if no replica of the organiser answers at once. Plans in test
+    /// mode count only until the organiser has a real event.
+    pub async fn published_plans(&self, organiser: &str) -> Vec<SaleId> {
+        let map = self.cluster.map();
+        let has_event =
+            |test: fn(&SaleEntry) -> bool| map.sales.values().any(|it| it.organiser == organiser && test(it));
+        // A plan has no date, so most organisers need no query.
+        if organiser.is_empty() || !has_event(|it| it.starts_at_ms == 0) {
+            return Vec::new();
+        }
+        let is_live = has_event(|it| !it.test_mode);
+        let query = self.organisers.query(organiser, &ListPlans, Freshness::Any);
+        let Ok(Ok(plans)) = tokio::time::timeout(PUBLISHED_TIMEOUT, query).await else {
+            return Vec::new();
+        };
+        Vec::from_iter(plans.into_iter().filter(|id| {
+            let is_draft = map.listings.get(&id.0).is_some_and(|it| it.0.is_draft);
+            let entry = map.sales.get(&id.0).filter(|it| it.organiser == organiser && it.state == SaleState::Opened);
+            !is_draft && entry.is_some_and(|it| !is_live || !it.test_mode)
+        }))
     }
 
     pub async fn cards(&self, selections: Vec<(SaleId, CardSelection)>) -> Result<Cards, Unavailable> {
