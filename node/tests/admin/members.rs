@@ -38,6 +38,7 @@ pub fn join(node: &TestNode, plan: u64) -> (String, String) {
     let hold = node.post(&format!("{path}/holds"), r#"{"lines": [{"section": 0, "quantity": 1}]}"#);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "name": "Ada Byron", "email": "ada@buyer.example" });
     let sold = node.post(&format!("{path}/orders"), &order.to_string());
+    assert_eq!(sold["tickets"][0]["holder"], "Ada Byron");
     (text(&sold["order_id"]), text(&sold["tickets"][0]["code"]))
 }
 

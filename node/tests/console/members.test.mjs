@@ -169,4 +169,12 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await shop.goto(renewalPage);
   await shop.getByText("This card is not valid.").waitFor();
   assert.equal(await shop.locator(".ticket .qr").count(), 0);
+
+  await go(page, `#/events/${plan.event_id}/sell`);
+  await page.locator(".quick button").first().click();
+  await page.locator(".counter [type=email]").fill(EMAIL);
+  await page.locator(".counter [type=email]").blur();
+  await page.getByText(/The sale renews it/).waitFor();
+  assert.equal(await page.locator(".counter canvas").count(), 0);
+  await inspect(page, "members-sell");
 });

@@ -128,7 +128,7 @@ impl BoxOfficeAdmin {
         order: OrderId,
     ) -> Answer<PrintedOrder> {
         let mut stored = self.whole_order(event_id, order).await?;
-        if stored.decrypt_holders(&self.node.decryptor(event_id)).map_err(Problem::rejected)? {
+        if stored.decrypt_printed_names(&self.node.decryptor(event_id)).map_err(Problem::rejected)? {
             self.node.audit_read(event_id, DisclosureKind::Order).await?;
         }
         let first = stored.tickets.first().ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;

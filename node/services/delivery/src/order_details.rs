@@ -51,6 +51,8 @@ pub struct WholeTicket {
     /// The ticket as a gate sees it. The holder's name is empty until `WholeOrder::decrypt_holders`.
     pub listed: Listed,
     holder: Option<Arc<Envelope>>,
+    /// The contact to which a membership card belongs.
+    member: Option<Arc<Envelope>>,
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
     season_code: Option<String>,
@@ -92,6 +94,7 @@ impl WholeOrder {
             number_ending: sale.number_ending(ticket.number),
             gift_card_code: sale.sold_gift_card(&ticket).map(|(code, _)| code),
             holder: sale.holder(ticket.number).cloned(),
+            member: sale.member_card(&ticket, sale.now_ms()).and_then(|card| card.contact),
             is_buyers: sale
                 .ticket_record(ticket.number)
                 .is_none_or(|record| !record.is_given && record.offer.is_none()),
@@ -121,6 +124,14 @@ impl WholeOrder {
             ticket.listed.holder = decryptor.decrypt(ticket.holder.as_ref())?.name;
         }
         Ok(self.tickets.iter().any(|ticket| ticket.holder.is_some()))
+    }
+
+    /// Like `decrypt_holders`, but a membership card without a holder gets its member's name.
+    pub fn decrypt_printed_names(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+        for ticket in &mut self.tickets {
+            ticket.holder = ticket.holder.take().or_else(|| ticket.member.clone());
+        }
+        self.decrypt_holders(decryptor)
     }
 
     /// Lists the order's refunds, voids and chargebacks, with the notes that only staff may read.

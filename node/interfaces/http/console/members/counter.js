@@ -62,11 +62,7 @@ function findMember(page, choose) {
 export async function memberLookup({ page, cart, allTypes }) {
   const plans = await plansFor(page);
   if (plans.length === 0) return null;
-  if (plans.some(({ event_id }) => event_id === page.event.event_id)) {
-    const showEmail = () => document.querySelector(".counter details:has([type=email])")?.setAttribute("open", "");
-    cart.addEventListener("change", showEmail);
-    return mutedText(t("members.sell.hint"));
-  }
+  if (plans.some(({ event_id }) => event_id === page.event.event_id)) return null;
   const find = button(t("members.find"), () => findMember(page, choose), "small");
   const element = bar(find);
   const publicType = allTypes.value;

@@ -12,3 +12,12 @@ export async function plansFor({ event, signal }) {
   }));
   return plans.filter(({ organiser }) => organiser === event.organiser);
 }
+
+/**
+ * Returns the plan that the event itself sells, if any. A plan has no date.
+ * @param {Page} page
+ */
+export async function ownPlan(page) {
+  const plans = page.event.starts_at ? [] : await plansFor(page);
+  return plans.find(({ event_id }) => event_id === page.event.event_id);
+}

@@ -12,6 +12,7 @@ import { callout, iconButton } from "../components.js";
 import { bar, button, card, fill, h, link, mutedText, refill, select } from "../dom.js";
 import { FREE } from "../hall.js";
 import { houseSeatsForSale } from "../house-seats.js";
+import { ownPlan } from "../members/plans.js";
 import { eventQuestions } from "../order/answers.js";
 import { isEvent } from "../sale-kinds.js";
 import { isSeasonType } from "../season/ticket.js";
@@ -97,7 +98,11 @@ function placeLine(cart, types, place, at) {
 export async function open(page) {
   const { path, signal } = page;
   const isStaff = page.may("staff");
-  const [tariff, questions] = await Promise.all([get(`${path}/tariff`, signal), eventQuestions(page)]);
+  const [tariff, questions, plan] = await Promise.all([
+    get(`${path}/tariff`, signal),
+    eventQuestions(page),
+    isStaff ? ownPlan(page) : undefined,
+  ]);
   // An earlier sale or reservation has an unknown outcome. `settle` repeats its request before another can start.
   if (isPending(path)) {
     const { order, body } = await settle(path);
@@ -117,6 +122,7 @@ export async function open(page) {
   const forOrder = orderId ? await get(`${path}/orders/${orderId}/products`, signal) : null;
   const products = await loadProducts(page, page.event.event_id, tariff, {
     wantsMap: Boolean(page.params.map),
+    isMembership: Boolean(plan),
     allowed: forOrder?.add_ons_allowed,
     onseat: pick,
     onarea: add,
@@ -125,7 +131,7 @@ export async function open(page) {
   const { map, where } = products;
   const cart = new Cart(page, products, show);
   const reserved = reservations(page, cart, (reservation) => cart.reset(reservation).then(paying.focus));
-  const paying = payment(page, tariff, questions, cart, ({ order, body }) => {
+  const paying = payment(page, tariff, questions, cart, plan, ({ order, body }) => {
     // The hold is no longer the cart's to release.
     cart.held = null;
     reserved.opener.hidden = true;

@@ -8,6 +8,7 @@ import { send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
 import { button, field, fill, h, select } from "../dom.js";
 import { knownReading, readingsOf } from "../door/reader.js";
+import { renewalNotice } from "../members/renewal.js";
 import { money, plainAmount, t } from "../text.js";
 import { line } from "../tickets.js";
 import { minorUnits } from "../till/amount.js";
@@ -21,11 +22,14 @@ import { askReservation } from "./reservations.js";
  * @param {Api["Tariff"]} tariff
  * @param {Api["EventQuestions"]} questions
  * @param {import("./cart.js").Cart} cart
+ * @param {Api["MembershipPlan"] | undefined} plan The membership that the event sells, if any.
  * @param {(outcome: Awaited<ReturnType<typeof settle>>) => void} ondone
  */
-export function payment(page, tariff, questions, cart, ondone) {
+export function payment(page, tariff, questions, cart, plan, ondone) {
   const answers = cartAnswers(questions, tariff, cart);
   const [name, email] = ["text", "email"].map((type) => h("input", { type, autocomplete: "off" }));
+  const renewal = plan && renewalNotice(page, plan);
+  email.onchange = () => renewal?.show(email.value);
   const code = h("input", { autocomplete: "off", "data-scan": true, onchange: applyCodes });
   const voucher = h("input", { autocomplete: "off", "data-scan": true, onchange: readBalance });
   const credit = h("div");
@@ -48,12 +52,13 @@ export function payment(page, tariff, questions, cart, ondone) {
       credit,
       paid,
       change,
-      field(t("reserve.name"), name, t("sell.name.hint")),
+      field(t("reserve.name"), name, plan ? "" : t("sell.name.hint")),
+      renewal && [field(t("column.mail"), email, t("members.sell.hint")), renewal.element],
       h(
         "details",
         {},
         h("summary", {}, t("sell.more")),
-        h("div", { class: "pair" }, field(t("column.mail"), email), field(t("sell.code"), code)),
+        h("div", { class: "pair" }, !plan && field(t("column.mail"), email), field(t("sell.code"), code)),
       ),
       Boolean(tariff.currency) &&
         page.may("staff") &&
@@ -187,6 +192,7 @@ export function payment(page, tariff, questions, cart, ondone) {
     if (element.hidden || reservation !== filledFor) {
       name.value = reservation?.name ?? "";
       email.value = reservation?.email ?? "";
+      renewal?.show(email.value);
       cash.value = "";
       method.value = "cash";
       voucher.value = "";

@@ -17,6 +17,7 @@ import { money, t, toLocalTime } from "../text.js";
 /**
  * @typedef {object} Options
  * @property {boolean} wantsMap
+ * @property {boolean} [isMembership] Cards have neither a map nor a stock to show.
  * @property {Api["CounterTrip"] | null} [trip] The stops to start with, if the line has them.
  * @property {Api["AllowedAddOn"][]} [allowed] Offers only these add-ons.
  * @property {(seat: number) => void} onseat
@@ -84,7 +85,7 @@ function describe({ product, category, left }, tariff) {
  * @param {Options} options
  */
 export async function loadProducts(page, eventId, tariff, options) {
-  const { allowed, onarea } = options;
+  const { allowed, isMembership, onarea } = options;
   const listing = await get(`${page.path}/products`, page.signal);
   const all = listing.products;
   const timed = all.filter(({ slots }) => slots > 0);
@@ -119,7 +120,7 @@ export async function loadProducts(page, eventId, tariff, options) {
       const needed = [product, ...(kind === "pass" ? related.map(productOf) : [])].filter(Boolean);
       const left = Math.min(...needed.map(({ capacity, taken }) => capacity - taken));
       // The price and the free seats of a coach depend on the trip.
-      return { section, name, product, ...(kind !== "trip" && { category, left }) };
+      return { section, name, product, ...(kind !== "trip" && { category, left: isMembership ? undefined : left }) };
     });
     const slot = picker?.chosen();
     const product = timed.find(({ name }) => name === slot?.product);

@@ -491,7 +491,11 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
             number_ending: sale.number_ending(ticket.number),
             terms: Arc::clone(terms),
             price: priced.and_then(|priced| Some(priced.price.tickets.get(index)?.price)),
-            encrypted_holder: sale.holder(ticket.number).cloned(),
+            // A membership card without a holder is in its member's name.
+            encrypted_holder: sale
+                .holder(ticket.number)
+                .cloned()
+                .or_else(|| sale.member_card(&ticket, sale.now_ms())?.contact),
             holder: String::new(),
         }
     }))
