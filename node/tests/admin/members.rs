@@ -38,7 +38,6 @@ pub fn join(node: &TestNode, plan: u64) -> (String, String) {
     let hold = node.post(&format!("{path}/holds"), r#"{"lines": [{"section": 0, "quantity": 1}]}"#);
     let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "name": "Ada Byron", "email": "ada@buyer.example" });
     let sold = node.post(&format!("{path}/orders"), &order.to_string());
-    assert_eq!(sold["tickets"][0]["holder"], "Ada Byron");
     (text(&sold["order_id"]), text(&sold["tickets"][0]["code"]))
 }
 
@@ -106,9 +105,16 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
 }
 
 #[test]
-fn shop_finds_the_plan_and_its_benefits() {
+fn second_sale_renews_a_card_and_the_shop_reads_its_terms() {
     let node = &TestNode::start();
     let event_id = add_plan(node);
+    let [(order, _), _] = [(); 2].map(|()| join(node, event_id));
+    let printed = node.get(&format!("/v1/events/{event_id}/orders/{order}/tickets"));
+    assert_eq!(printed["tickets"][0]["holder"], "Ada Byron");
+    let cards = node.get(&format!("/v1/events/{event_id}/members"))["members"].take();
+    assert_eq!([&cards[0]["status"], &cards[1]["status"]], ["upcoming", "active"]);
+    assert!(text(&cards[0]["valid_from"]) > text(&cards[1]["valid_until"]));
+
     let request = pb::GetOfferRequest { event_id, ..Default::default() };
     let terms =
         || node.shop_rpc::<pb::GetOfferResponse>("get_offer", request.clone()).unwrap().offer.unwrap().membership;

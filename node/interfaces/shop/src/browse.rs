@@ -7,6 +7,7 @@ mod embed;
 mod event;
 mod home;
 mod media;
+mod memberships;
 mod reminder;
 mod return_trip;
 mod search;
@@ -15,12 +16,13 @@ mod shortcuts;
 mod status;
 
 pub(crate) use self::event::has_resale;
-pub use self::status::{Status, price};
+pub use self::status::Status;
 use crate::prelude::*;
 
 pub fn routes(routes: &mut Routes) {
     routes.public("/", TtlSecs(10), home::page);
     routes.public("/search", TtlSecs(10), search::page);
+    routes.public("/join", TtlSecs(10), memberships::page);
     routes.public("/e/{event}", TtlSecs(5), event::page);
     routes.public("/e/{event}/return", TtlSecs(5), return_trip::page);
     routes.get("/e/{event}/preview/{token}", event::preview);

@@ -89,7 +89,6 @@ fn all_routes(routes: &mut routes::Routes) {
     gift_cards::routes(routes);
     kinds::routes(routes);
     legal::routes(routes);
-    members::join::routes(routes);
     orders::routes(routes);
     queue::routes(routes);
     waitlist::routes(routes);

@@ -18,7 +18,7 @@ fn has_benefits(sale: &Sale) -> bool {
 
 /// Looks up the buyer's membership. With `attach`, the engine also applies it to the hold.
 async fn check(cx: &Context, sale: &Sale, hold_id: Bytes, attach: bool) -> Result<api::CheckMemberResponse, Error> {
-    // The buyer of a membership is told about the card that they have.
+    // The pages that sell a membership describe the buyer's own card.
     let is_joining = sale.offer.membership.is_some() && !attach;
     let mail = if is_joining { sign_in::email(cx) } else { address(cx, sale) };
     let Some(mail) = mail else {
@@ -36,14 +36,16 @@ pub async fn on_sale(cx: &Context, sale: Arc<Sale>, hold_id: Bytes) -> Result<Ar
     let is_named = |card: &api::MembershipCard| {
         sale.offer.member_classes.iter().any(|it| it.eq_ignore_ascii_case(&card.member_class))
     };
-    let upcoming = found.cards.iter().filter(|it| it.status == "upcoming" && is_named(it));
-    let own = found.cards.iter().filter(|it| it.event_id == sale.event.event_id && is_usable(it));
+    let first_day =
+        found.cards.iter().filter(|it| it.status == "upcoming" && is_named(it)).map(|it| it.first_day).min();
+    let last_day =
+        found.cards.iter().filter(|it| it.event_id == sale.event.event_id && is_usable(it)).map(|it| it.last_day).max();
     let is_member = found.cards.iter().any(|it| it.status == "active" && is_named(it));
     let viewer = Viewer {
         is_unknown: is_unknown && has_benefits(&sale),
         is_member,
-        first_day: upcoming.map(|it| it.first_day).min().filter(|_| !is_member),
-        last_day: own.map(|it| it.last_day).max(),
+        first_day: first_day.filter(|_| !is_member),
+        last_day,
         class: found.member,
         tickets_left: found.tickets_left,
     };

@@ -253,8 +253,8 @@ impl Sale {
         }
     }
 
-    /// Lets an order's cards renew those of the same email address. Each new card has its own days, which follow the old
-    /// card's, so a refund of either takes nothing from the other.
+    /// Lets an order's cards renew those of the same email address. Each new card has its own days, which follow the
+    /// old card's, so a refund of either takes nothing from the other.
     pub(crate) fn renew_cards(&mut self, order: OrderId) {
         let Some(term) = self.membership_plan().map(|it| it.term) else { return };
         let address = self.contact(order).map_or(0, |it| it.tags.mail);

@@ -1,59 +1,17 @@
-//! `/join` and the other pages that sell a membership: its benefits, and what a purchase does for the buyer's own card.
+//! What the pages that sell a membership say: its benefits, and what a purchase does for the buyer's own card.
 
 use futures::future::join_all;
 
 use super::{day, validity};
-use crate::browse::{Status, price};
 use crate::offer::{self, Sale};
 use crate::prelude::*;
 use crate::sign_in;
 
 /// The most events with free entry that the benefits name.
 const EVENTS_MAX: usize = 8;
-const PLANS_MAX: usize = 20;
 
-pub fn routes(routes: &mut Routes) {
-    routes.public("/join", TtlSecs(10), page);
-}
-
-/// Shows the memberships on sale. The parameter `event` selects their organiser.
-async fn page(cx: Context) -> Reply {
-    let event_id = offer::visible_id(&cx, cx.value("event").parse().unwrap_or(0)).await;
-    let profile = cx.profile(event_id, cx.language()).await;
-    let mut plans = Vec::new();
-    for id in Vec::from_iter(profile.membership_event_ids.iter().rev().take(PLANS_MAX).copied()) {
-        let sale = offer::load(&cx, id).await?;
-        let is_on_sale = Status::from_event(&sale.event) == Status::OnSale && !sale.is_hidden();
-        if is_on_sale && sale.offer.membership.as_ref().is_some_and(|it| !it.is_over) {
-            plans.push(plan(&cx, &sale, &Box::pin(benefits(&cx, &sale)).await));
-        }
-    }
-    let title = cx.t("members.join");
-    let body = html! {
-        h1 { (title) }
-        @if plans.is_empty() { p.lead { (cx.t("members.none_on_sale")) } }
-        @for plan in plans.iter().rev() { (plan) }
-    };
-    Page::new(&cx, title).event(event_id).narrow().show(body).await
-}
-
-fn plan(cx: &Context, sale: &Sale, benefits: &Markup) -> Markup {
-    let (event, url) = (&sale.event, cx.event_url(sale.event.event_id));
-    html! {
-        section.card {
-            div.row.between {
-                h2 { a href=(url) { (cx.title(event)) } }
-                @if let Some(price) = price(cx, event) { b.price { (price) } }
-            }
-            @if let Some(terms) = &sale.offer.membership { p { (term(cx, terms)) } }
-            (ui::paragraphs(cx.description(event)))
-            (benefits)
-            a.button.primary href={ (url) "/tickets" } { (cx.t("members.join")) }
-        }
-    }
-}
-
-fn term(cx: &Context, terms: &api::MembershipTerms) -> String {
+/// Says how long a new card is valid.
+pub(crate) fn term(cx: &Context, terms: &api::MembershipTerms) -> String {
     if terms.months > 0 { cx.tn("members.months", terms.months) } else { validity(cx, terms.first_day, terms.last_day) }
 }
 

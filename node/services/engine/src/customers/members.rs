@@ -44,8 +44,8 @@ impl Customers {
         Ok(Vec::from_iter(plans.into_iter().filter(|it| belongs_to(&map, *it, organiser))))
     }
 
-    /// Returns the plans that a shop may advertise, or none if no replica of the organiser answers at once. Plans in test
-    /// mode count only until the organiser has a real event.
+    /// Returns the plans that a shop may advertise, or none if no replica of the organiser answers at once. Plans in
+    /// test mode count only until the organiser has a real event.
     pub async fn published_plans(&self, organiser: &str) -> Vec<SaleId> {
         let map = self.cluster.map();
         let has_event =
