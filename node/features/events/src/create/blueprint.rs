@@ -47,8 +47,11 @@ impl Blueprint {
         };
         let mut imported = onsale_plan::read(&event.plan, &options).map_err(invalid_plan)?;
         let (_, layout) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
-        // The seed ignores the drawing and the slots, so that a creation begun by an earlier release can be retried.
+        // The seed ignores the drawing, slots and legs, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
+        for section in &mut imported.seat_map.sections {
+            section.leg = None;
+        }
         let slots = imported.seat_map.sections.iter_mut().filter_map(|section| section.slot.take());
         let last_slot_ms = slots.map(|slot| slot.local_start_ms).max();
         let (etag, _) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
@@ -160,6 +163,18 @@ mod tests {
         let (etag, _) = onsale_plan::layout_bytes(&map).unwrap();
         let seed = hash_seed(&event, &etag, &blueprint.venue, &blueprint.blocked);
         assert_eq!(blueprint.hash_seed, seed);
+    }
+
+    #[test]
+    fn leg_is_stored_but_does_not_change_the_seed() {
+        let sketch = "[[section]]\nname = 'Bus (Ulm – Paris)'\nplaces = 5";
+        let event = event(onsale_plan::to_plan_json(sketch.into()).unwrap());
+        let blueprint = Blueprint::build(&event).map_err(drop).unwrap();
+        let (_, mut map) = onsale_plan::layout_from_bytes(&blueprint.layout).unwrap();
+        assert!(map.sections[0].leg.take().is_some());
+        (map.stage, map.shapes) = (None, Vec::new());
+        let (etag, _) = onsale_plan::layout_bytes(&map).unwrap();
+        assert_eq!(blueprint.hash_seed, hash_seed(&event, &etag, &blueprint.venue, &blueprint.blocked));
     }
 
     #[test]
