@@ -75,7 +75,10 @@ fn leg_from_name(name: &str) -> Option<Leg> {
 pub(crate) fn assign_ids(sections: &mut [Section], before: &[Section]) {
     let former = before.iter().filter(|it| !it.retired).filter_map(|it| it.slot.as_ref());
     let former = BTreeMap::from_iter(former.filter_map(|slot| Some((slot.product.as_str(), slot.product_id?))));
-    let (mut ids, mut taken) = (BTreeMap::<String, u32>::new(), BTreeSet::new());
+    // Any other section has its index as its ID, even if it once was a product's first slot.
+    let others = (0_u32..).zip(sections.iter()).filter(|(_, it)| !it.retired && it.slot.is_none());
+    let mut taken = BTreeSet::from_iter(others.map(|(index, _)| index));
+    let mut ids = BTreeMap::<String, u32>::new();
     for (index, section) in (0_u32..).zip(sections) {
         let Some(slot) = &mut section.slot else { continue };
         let kept = match before.get(index as usize) {
@@ -165,6 +168,12 @@ mod tests {
         third.extend(read(&["Talk 2027-04-01 10:00"]));
         assign_ids(&mut third, &second);
         assert_eq!(ids(&third), [1, 4, 1, 2]);
+
+        // The tour's first slot becomes a product of its own.
+        let mut split = first.clone();
+        rename(&mut split[1], "Garden");
+        assign_ids(&mut split, &first);
+        assert_eq!(ids(&split), [2, 3]);
 
         let mut stored = third.clone();
         read_names(&mut stored);
