@@ -3,6 +3,7 @@
 use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
+use crate::admin::client::until;
 use crate::admin::gift_cards::add_seller;
 use crate::admin::matrix::fixture::{OPERA, TestNode};
 use crate::admin::members::{TERMS, add_undated, join};
@@ -24,9 +25,10 @@ fn only_events_are_listed_and_counted() {
     assert_eq!(listed("?all_sale_kinds=true"), [true; 3]);
     assert_eq!(node.get(&format!("/v1/events/{event}"))["sale_kind"], "event");
 
-    for (id, name, product, kind) in [
-        (cards, "gift_cards", "gift_card", pb::SaleKind::GiftCards),
-        (plan, "membership", "membership", pb::SaleKind::Membership),
+    // A gift card becomes revenue only when it is spent.
+    for (id, name, product, kind, column) in [
+        (cards, "gift_cards", "gift_card", pb::SaleKind::GiftCards, "voucher_change"),
+        (plan, "membership", "membership", pb::SaleKind::Membership, "gross"),
     ] {
         let path = format!("/v1/events/{id}");
         assert_eq!(node.get(&path)["sale_kind"], name);
@@ -42,8 +44,21 @@ fn only_events_are_listed_and_counted() {
         let report = node.get(&format!("/v1/reports/accounting?events={id}&test_mode=true"));
         let columns = report["columns"].as_array().unwrap();
         let cell = |name: &str| &report["rows"][0][columns.iter().position(|it| it["name"] == name).unwrap()];
-        assert_eq!([cell("tickets"), cell("gross")], [&json!(0), &json!("50.00")]);
+        assert_eq!([cell("tickets"), cell(column)], [&json!(0), &json!("50.00")]);
     }
+
+    // One person has bought both cards.
+    let history = until("the customer has both orders", || {
+        let found = node.get(&format!("/v1/customers?organiser={OPERA}"));
+        let customer = node.get(&format!("/v1/customers/{}", found["customers"][0]["customer_id"].as_str()?));
+        customer["history"].as_array().filter(|lines| lines.len() == 2).cloned()
+    });
+    assert!(history.iter().all(|line| line["tickets"] == 0), "{history:?}");
+    let returning = until("the buyers are ranked", || {
+        let reply = node.call("GET", "/v1/reports/returning-buyers", "");
+        (reply.status == 200).then(|| reply.json()["rows"].take())
+    });
+    assert_eq!(returning, json!([]));
 
     let as_plan = node.call("PUT", &format!("/v1/events/{}/membership-plan", add_seller(node)), TERMS).json();
     assert_eq!(as_plan["status"], 409, "gift cards cannot become a membership");

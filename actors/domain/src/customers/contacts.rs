@@ -28,6 +28,7 @@ pub struct Contact {
     pub order: Option<OrderId>,
     /// Whether the address's owner has reported the order as somebody else's.
     pub is_disowned: bool,
+    /// 0 unless the sale is an event.
     pub tickets: u32,
     /// The price in minor units, with the currency and its decimals.
     pub total: Option<(i64, (String, u8))>,
@@ -265,6 +266,9 @@ impl Sale {
             }
             Origin::Waitlist { party, .. } => contact.tickets = party.into(),
             _ => {}
+        }
+        if !self.kind().is_event() {
+            contact.tickets = 0;
         }
         contact.total =
             priced.map(|it| (it.price.total, (it.price_list.list.currency.clone(), it.price_list.list.decimals)));

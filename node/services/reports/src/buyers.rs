@@ -70,8 +70,12 @@ onsale_core::stored!(Purchase: order contact partner buyer tickets);
 onsale_core::stored!(Stamp: epoch placed changed cancelled contacts_stored contacts_left shares_buyers);
 
 impl Purchase {
-    /// Returns `None` for an order that is cancelled or anonymous, or whose buyer has been erased.
+    /// Returns `None` for an order that is cancelled or anonymous, whose buyer has been erased, or that is not for an
+    /// event.
     fn of(sale: &Sale, number: u32) -> Option<Purchase> {
+        if !sale.kind().is_event() {
+            return None;
+        }
         let order = sale.order(sale.nth_order(number)?).filter(|order| order.state == OrderState::Paid)?;
         let contact = sale.buyer_contact(order.id);
         if contact.is_none() && (order.buyer.0 == 0 || sale.contact_number(order.id).is_some()) {
@@ -82,7 +86,7 @@ impl Purchase {
             contact,
             partner: if sale.rules().shared_buyers { ALL_PARTNERS } else { order.partner.0 },
             buyer: order.buyer.0,
-            tickets: if sale.kind().is_event() { sale.tickets(order.id).unwrap_or_default().len() as u32 } else { 0 },
+            tickets: sale.tickets(order.id).unwrap_or_default().len() as u32,
         })
     }
 }
