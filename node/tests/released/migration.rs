@@ -27,6 +27,7 @@ use super::http::HttpClient;
 use super::pack;
 use super::player::{TIMEOUT, back_off};
 use super::release::{D47903F1, DE4AF26, F52B6D6E, Release, V0_4};
+use super::step::Step;
 use crate::support::program::ONSALE;
 
 /// What a node logs as it goes through its migration.
@@ -78,6 +79,54 @@ fn data_of_300094dd_needs_no_migration() {
     let fixture = Fixture::start(V0_4, "one-node");
     assert_eq!(read_upgrade(&fixture, 0)["migration"], Value::Null);
     assert!(!data_dir(&fixture).join(MIGRATION_COPY).exists());
+}
+
+/// Below level 5, the cluster map has no kinds. The leaders' sweep adds them, also for an archived sale.
+#[test]
+fn cards_of_300094dd_leave_the_list_of_events_after_the_upgrade() {
+    let mut fixture = Fixture::start(V0_4, "one-node");
+    fixture.local().reconfigure(0, |config| config.sale.archive_after_s = 1).unwrap();
+    fixture.restart();
+    fixture.confirm_clock();
+    let play = |fixture: &mut Fixture, step: Value| {
+        let outcome = fixture.player.play(&serde_json::from_value::<Step>(step).unwrap()).unwrap();
+        assert!(outcome.status < 300, "{}", outcome.body);
+    };
+    let event = json!({ "name": "Former club", "organiser": "Circus", "time_zone": "Europe/Berlin" });
+    let products = json!([{ "name": "Card", "capacity": 100, "prices": { "adult": "50" } }]);
+    let edits = json!({ "currency": "EUR", "tax": "7", "types": [{ "id": "adult" }], "products": products });
+    let terms = json!({ "class": "former", "months": 12, "tickets_per_event": 2 });
+    let create = json!({ "event": event, "edits": edits });
+    for step in [
+        json!({ "call": "POST /v1/events-from-products", "body": create, "keep": { "former": "/event_id" } }),
+        json!({ "call": "PUT /v1/events/{former}/policy", "body": "[returns]\n" }),
+        json!({ "call": "PUT /v1/events/{former}/membership-plan", "body": terms }),
+        json!({ "call": "POST /v1/events/{former}/open", "body": {} }),
+    ] {
+        play(&mut fixture, step);
+    }
+    let is_listed = |fixture: &Fixture, query: &str| {
+        let (local, path) = (fixture.local(), format!("/v1/catalogue?page_size=1000{query}"));
+        let page = HttpClient::new(&local.nodes()[0].http_address).read(local.operator_key(), &path);
+        let events = page["events"].as_array().unwrap();
+        ["cards", "club", "former"].map(|name| events.iter().any(|it| it["event_id"] == fixture.player.vars[name]))
+    };
+    assert_eq!(is_listed(&fixture, ""), [true; 3]);
+
+    let archived = |fixture: &Fixture| {
+        let value = |line: &str| line.strip_prefix("onsale_sale_resting")?.trim().parse::<usize>().ok();
+        fixture.player.metrics().lines().find_map(value).unwrap()
+    };
+    // The recording has finished events too. They must not be mistaken for the membership.
+    wait("the finished events are archived", || archived(&fixture) > 0);
+    let before = archived(&fixture);
+    play(&mut fixture, json!({ "call": "POST /v1/events/{former}/close", "body": {} }));
+    wait("the closed membership is archived", || archived(&fixture) > before);
+
+    fixture.finish_upgrade();
+    wait("only events are listed", || is_listed(&fixture, "") == [false; 3]);
+    assert_eq!(is_listed(&fixture, "&sale_kind=gift_cards"), [true, false, false]);
+    assert_eq!(is_listed(&fixture, "&sale_kind=membership"), [false, true, true]);
 }
 
 /// The missing node returns after all, with its old data.
