@@ -2,6 +2,7 @@
 //! sale whose tickets are cards. They are read at its leader, so a refund or a cancellation takes effect at once.
 //! `ask_event` and `read_latest` are general, and also serve other reads at an event's leader.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
 use onsale_domain::customers::{Customer, Key, Lookup, NodeCall};
 use onsale_domain::promotions::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
-use onsale_map::{SaleEntry, SaleState};
+use onsale_map::SaleState;
 use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
@@ -31,7 +32,7 @@ use crate::routing::{Router as _, read_failed};
 
 /// The most cards of one class that add to a person's allowance.
 const CARDS_MAX: usize = 100;
-/// Every page of a shop waits for the published plans when its cache has expired.
+/// The request that reloads a shop's cached profile waits this long for the published plans.
 const PUBLISHED_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Cards by the ID of their plan.
@@ -47,22 +48,20 @@ impl Customers {
     /// Returns the plans that a shop may advertise, or none if no replica of the organiser answers at once. Plans in
     /// test mode count only until the organiser has a real event.
     pub async fn published_plans(&self, organiser: &str) -> Vec<SaleId> {
-        let map = self.cluster.map();
-        let has_event =
-            |test: fn(&SaleEntry) -> bool| map.sales.values().any(|it| it.organiser == organiser && test(it));
-        // A plan has no date, so most organisers need no query.
-        if organiser.is_empty() || !has_event(|it| it.starts_at_ms == 0) {
+        if organiser.is_empty() {
             return Vec::new();
         }
-        let is_live = has_event(|it| !it.test_mode);
         let query = self.organisers.query(organiser, &ListPlans, Freshness::Any);
         let Ok(Ok(plans)) = tokio::time::timeout(PUBLISHED_TIMEOUT, query).await else {
             return Vec::new();
         };
+        let map = self.cluster.map();
+        // Only a published plan in test mode needs this search.
+        let is_live = LazyCell::new(|| map.sales.values().any(|it| !it.test_mode && it.organiser == organiser));
         Vec::from_iter(plans.into_iter().filter(|id| {
             let is_draft = map.listings.get(&id.0).is_some_and(|it| it.0.is_draft);
             let entry = map.sales.get(&id.0).filter(|it| it.organiser == organiser && it.state == SaleState::Opened);
-            !is_draft && entry.is_some_and(|it| !is_live || !it.test_mode)
+            !is_draft && entry.is_some_and(|it| !it.test_mode || !*is_live)
         }))
     }
 
