@@ -21,6 +21,9 @@ impl Sale {
                     return Err(Rejection::RulesInvalid);
                 }
                 self.memberships_mut().plan = Some(Arc::clone(plan));
+                if !is_plan {
+                    self.skip_todays_reminders();
+                }
             }
             MembershipChange::Cards { cards } | MembershipChange::ImportedDates { cards, .. } => {
                 check_len(cards.len(), CARDS_MAX)?;

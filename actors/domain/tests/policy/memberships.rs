@@ -1,5 +1,6 @@
 //! Tests the periods of membership cards, and the allowance of member tickets.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_core::hold_request::{HoldLine, PlaceHold};
@@ -8,13 +9,17 @@ use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::orders::outbox::OutboxTopic;
-use onsale_domain::promotions::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
+use onsale_domain::promotions::memberships::{
+    Card, CardChange, CardStatus, Member, MembershipChange, Period, Plan, Term,
+};
 
-use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge, parse_time};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge, parse_time};
 use crate::policy::vault::envelope;
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }
 rule = { id = 'members', kind = 'percent', off = 50, members = 'club' }";
+/// The outbox stays empty without a destination.
+const WITH_EMAIL: &str = "notifications = 'mail'";
 
 fn club() -> ShortString {
     ShortString::new("club").unwrap()
@@ -45,6 +50,11 @@ fn card(shop: &Shop, order: OrderId) -> Card {
 fn end(shop: &mut Shop, order: OrderId) {
     let cards = vec![CardChange { order, place: 0, period: None, is_ended: Some(true) }];
     shop.run(Service::ChangeMemberships { change: MembershipChange::Cards { cards } });
+}
+
+/// Takes a card back as staff. Unlike a buyer's return, this has no deadline.
+fn void(shop: &mut Shop, order: OrderId) {
+    shop.run(Service::VoidTickets { order, places: vec![0] });
 }
 
 /// Holds tickets with one card, and starts to pay for them.
@@ -143,7 +153,7 @@ fn reminded_after(shop: &mut Shop, days: u64) -> Vec<OrderId> {
 
 #[test]
 fn member_is_reminded_once_unless_the_card_is_renewed_or_over() {
-    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, "");
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, PRICES, WITH_EMAIL);
     set_months(shop, 1);
     join(shop, "lapsed");
     set_months(shop, 12);
@@ -160,12 +170,12 @@ fn member_is_reminded_once_unless_the_card_is_renewed_or_over() {
     assert_eq!(reminded_after(shop, 1), [due, pair]);
     assert_eq!(reminded_after(shop, 1), [due, pair]);
 
-    // A queued reminder is dropped after a renewal, and is not repeated after the renewal's refund.
+    // A queued reminder is dropped after a renewal, and is not repeated once the renewal is voided.
     let number = card(shop, due).number;
     assert!(shop.sale.card_to_renew(number).is_some());
     let renewal = join(shop, "ada");
     assert!(shop.sale.card_to_renew(number).is_none());
-    shop.refund(renewal, &[]).unwrap();
+    void(shop, renewal);
     assert_eq!(reminded_after(shop, 1), [due, pair]);
 
     Arc::make_mut(earlier.extensions.memberships.as_mut().unwrap()).keep_later(shop.sale.memberships().unwrap());
@@ -176,12 +186,61 @@ fn member_is_reminded_once_unless_the_card_is_renewed_or_over() {
 #[test]
 fn reminders_start_with_their_log_level() {
     for (level, count) in [(4, 0), (NEWEST_LEVEL, 1)] {
-        let shop = &mut Shop::at_level(level, PRICES, "");
+        let shop = &mut Shop::at_level(level, PRICES, WITH_EMAIL);
         set_months(shop, 1);
         join(shop, "ada");
+        assert!(!shop.sale.is_sweep_due(shop.now_ms));
         assert_eq!(reminded_after(shop, 15), []);
         assert_eq!(reminded_after(shop, 10).len(), count);
     }
+}
+
+#[test]
+fn walk_loses_no_paid_day_and_reminds_of_the_last_card_once() {
+    let mut reminder_count = 0;
+    for seed in 0..6 {
+        let (shop, mut rng) = (&mut Shop::at_level(NEWEST_LEVEL, PRICES, WITH_EMAIL), Rng(seed));
+        set_months(shop, 3);
+        // The cards that are neither voided nor ended, oldest first.
+        let mut cards: Vec<(&str, OrderId, Period)> = Vec::new();
+        let (mut followed, mut reminded) = (BTreeSet::new(), BTreeSet::new());
+        for _ in 0..40 {
+            let today = |shop: &Shop| shop.sale.membership_plan().unwrap().day(shop.now_ms);
+            let last_of = |name: &str| cards.iter().rfind(|it| it.0 == name).copied();
+            match rng.below(8) {
+                0 | 1 => {
+                    let name = ["ada", "bob", "cy"][rng.below(3)];
+                    let first = last_of(name).map_or(0, |it| it.2.last + 1).max(today(shop));
+                    followed.extend(cards.iter().filter(|it| it.0 == name).map(|it| it.1));
+                    cards.push((name, join(shop, name), Term::FromPurchase { months: 3 }.period_from(first)));
+                }
+                2 if !cards.is_empty() => {
+                    let (_, order, _) = cards.remove(rng.below(cards.len()));
+                    if rng.below(2) == 0 {
+                        end(shop, order);
+                    } else {
+                        void(shop, order);
+                    }
+                }
+                _ => {
+                    let sent = reminded_after(shop, 1 + rng.below(30) as u64);
+                    let last_cards = ["ada", "bob", "cy"].into_iter().filter_map(last_of);
+                    let ending = last_cards.filter(|it| (today(shop)..today(shop) + 30).contains(&it.2.last));
+                    let ending = Vec::from_iter(ending.map(|it| it.1));
+                    for order in &sent[reminded.len()..] {
+                        assert!(ending.contains(order) && reminded.insert(*order), "seed {seed}");
+                    }
+                    // A card that needed no reminder gets none when a later card is voided.
+                    assert!(ending.iter().all(|it| reminded.contains(it) || followed.contains(it)), "seed {seed}");
+                }
+            }
+            for (_, order, period) in &cards {
+                assert_eq!(card(shop, *order).period, *period, "seed {seed}");
+            }
+        }
+        reminder_count += reminded.len();
+    }
+    assert!(reminder_count > 0);
 }
 
 #[test]

@@ -72,6 +72,14 @@ impl Sale {
             && (all.reminders.next_order.is_some() || all.reminders.day < today.min(all.last_day))
     }
 
+    /// Spares a new plan its first pass, in which every card would be too new for a reminder.
+    pub(crate) fn skip_todays_reminders(&mut self) {
+        let day = self.membership_plan().map(|it| it.day(self.now_ms.saturating_sub(MORNING_MS)));
+        if let Some(day) = day.filter(|_| self.has(Feature::MembershipReminders)) {
+            self.memberships_mut().reminders.day = day;
+        }
+    }
+
     /// Continues the day's pass for up to `max` orders.
     pub(crate) fn remind_members(&mut self, max: u32) {
         let Some(plan) = self.membership_plan().filter(|_| self.has_card_reminders_at(self.now_ms)) else {
