@@ -143,7 +143,7 @@ impl Form<'_> {
         html! {
             section id=(basket.field("tickets")) class="card" data-live {
                 div.row.between {
-                    h2 { (cx.tn(if can_change { "checkout.tickets" } else { "checkout.season_tickets" }, count)) }
+                    h2 { @if can_change { (super::summary::count(cx, held, basket.tickets.len())) } @else { (cx.tn("checkout.season_tickets", count)) } }
                     span.price { (held.money(cx, held.price.total)) }
                 }
                 ul.list.basket { @for at in 0..basket.tickets.len() { li { (self.ticket(at, can_change)) } } }
@@ -152,7 +152,7 @@ impl Form<'_> {
                     div.row {
                         @if count < max || held.sale.offer.has_inventory {
                             button id=(basket.field("add")) class="button small" name="do" value=(basket.field("add")) formnovalidate {
-                                (ui::icon("plus")) (cx.t("checkout.add"))
+                                (ui::icon("plus")) (cx.t(if held.sale.offer.membership.is_some() { "members.add" } else { "checkout.add" }))
                             }
                         }
                         (self.update_button())

@@ -177,7 +177,7 @@ pub async fn page(cx: Context) -> Reply {
                 @for Part { basket, held } in parts {
                     div {
                         h2 { (summary::title(&cx, &held.dated_event)) }
-                        p { (cx.tn("checkout.tickets", basket.tickets.len())) " · " (held.money(&cx, held.due())) }
+                        p { (summary::count(&cx, held, basket.tickets.len())) " · " (held.money(&cx, held.due())) }
                         p.small.muted {
                             (cx.tf("checkout.reserved_until", &[("time", &summary::deadline(&cx, held, held.hold.deadline_ms))]))
                         }

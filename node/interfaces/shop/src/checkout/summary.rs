@@ -36,6 +36,11 @@ pub fn title(cx: &Context, event: &api::Event) -> String {
     }
 }
 
+/// Counts what one event's part of a basket holds.
+pub(crate) fn count(cx: &Context, held: &HeldBasket, count: usize) -> String {
+    cx.tn(if held.sale.offer.membership.is_some() { "members.count" } else { "checkout.tickets" }, count)
+}
+
 pub(crate) async fn title_of(cx: &Context, part: &Basket) -> String {
     match offer::load(cx, part.id.event_id).await {
         Ok(sale) => title(cx, &sale.event),

@@ -391,13 +391,15 @@ impl View<'_> {
         let is_tax_added = price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
         let refund_due = details.payment.as_ref().map_or(0, |it| it.refund_due);
         let pending_refund = (refund_due + details.refund_due_elsewhere).min(details.returned);
+        let items =
+            if details.tickets.iter().any(|it| it.membership.is_some()) { "members.count" } else { "orders.tickets" };
         let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();
         html! {
             section.card {
                 h2 { @if details.season_event_id == 0 { (cx.t("orders.summary")) } @else { (cx.t("orders.season_share")) } }
                 p.muted.small { (cx.tf("orders.placed", &[("date", &cx.date_time(order.order.placed_at_ms, &self.event.time_zone))])) }
                 dl.totals {
-                    (row(&cx.tn("orders.tickets", price.tickets.len()), tickets))
+                    (row(&cx.tn(items, price.tickets.len()), tickets))
                     @for fee in &price.fees { (row(cx.name(self.event, &fee.name), fee.amount)) }
                     @if is_tax_added { (row(cx.t("orders.tax"), price.tax)) }
                     div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, price.total)) } }

@@ -14,6 +14,12 @@ shop-members-menu = Mitglied werden
 shop-members-none_on_sale = Zurzeit ist keine Mitgliedschaft im Verkauf.
 shop-members-join = Mitglied werden oder verlängern
 shop-members-choose = Mitgliedschaft wählen
+shop-members-count =
+    { $n ->
+        [one] { $n } Mitgliedschaft
+       *[other] { $n } Mitgliedschaften
+    }
+shop-members-add = Mitgliedschaft hinzufügen
 shop-members-about = Über diese Mitgliedschaft
 shop-members-yours = Ihre Mitgliedschaft
 shop-members-member = Mitglied

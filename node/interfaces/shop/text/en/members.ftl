@@ -12,6 +12,12 @@ shop-members-menu = Join
 shop-members-none_on_sale = No membership is on sale at the moment.
 shop-members-join = Join or renew
 shop-members-choose = Choose your membership
+shop-members-count =
+    { $n ->
+        [one] { $n } membership
+       *[other] { $n } memberships
+    }
+shop-members-add = Add a membership
 shop-members-about = About this membership
 shop-members-yours = Your membership
 shop-members-member = Member

@@ -14,6 +14,12 @@ shop-members-menu = Hacerse socio
 shop-members-none_on_sale = En este momento no hay ningún carné de socio a la venta.
 shop-members-join = Hacerse socio o renovar
 shop-members-choose = Elija su carné de socio
+shop-members-count =
+    { $n ->
+        [one] { $n } carné de socio
+       *[other] { $n } carnés de socio
+    }
+shop-members-add = Añadir un carné
 shop-members-about = Acerca de este carné
 shop-members-yours = Su carné de socio
 shop-members-member = Socio

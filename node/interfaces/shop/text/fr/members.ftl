@@ -10,6 +10,12 @@ shop-members-menu = Adhérer
 shop-members-none_on_sale = Aucune adhésion n’est en vente pour le moment.
 shop-members-join = Adhérer ou renouveler
 shop-members-choose = Choisissez votre adhésion
+shop-members-count =
+    { $n ->
+        [one] { $n } adhésion
+       *[other] { $n } adhésions
+    }
+shop-members-add = Ajouter une adhésion
 shop-members-about = À propos de cette adhésion
 shop-members-yours = Votre adhésion
 shop-members-member = Adhérent
