@@ -195,6 +195,8 @@ features! {
     5 VerifiedSignOn "A new single sign-on provider must say that it has verified a member's address.";
     5 TransfersOutlastDowntime "A bank transfer whose grace period ends while the server is down keeps its seats for a day.";
     5 SuspendedTickets "Tickets do not admit while their bank transfer or their gift card's payment is taken back.";
+    5 SeveralGiftCards "Several gift cards can pay for one order.";
+    5 GiftCardRecipients "A sold gift card is emailed to its recipient at the time that its buyer has chosen.";
     5 TicketsPerUse "A discount can be limited to a number of tickets in an order, and a single-use code is by default.";
     5 OpeningNeedsPrices "A new real sale of an organiser opens by itself only once it has prices.";
     5 HiddenGiftCodes "A new event returns the codes of a given ticket only to a call that names it.";

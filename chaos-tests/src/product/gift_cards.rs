@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
 use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
 use onsale_core::orders::{Deal, Money, PriceList};
 use onsale_core::price::PurchaseOptions;
@@ -68,10 +69,14 @@ fn card(d: &Draw<'_>) -> Option<CardView> {
     d.pick(LIST.run(d.organiser()?.1).cards.into_iter().take(3))
 }
 
+/// Reserves one or two cards, and returns the first.
 pub(crate) fn reserve(d: &Draw<'_>, hold: HoldId, order: OrderId, amount_max: i64) -> Option<CardKey> {
-    let (organiser, card) = (fixture::organiser(), card(d)?.key);
-    d.send(Service::ReserveGiftCard { hold, order, organiser, card, amount_max })?;
-    Some(card)
+    let (organiser, [first, second]) = (fixture::organiser(), [card(d)?.key, card(d)?.key]);
+    // Two different cards share the amount.
+    let further = Vec::from_iter((first != second && d.sale.has(Feature::SeveralGiftCards)).then_some((second, 200)));
+    let amount_max = amount_max - further.iter().map(|(_, amount)| amount).sum::<i64>();
+    d.send(Service::ReserveGiftCard { hold, order, organiser, card: first, amount_max, further })?;
+    Some(first)
 }
 
 fn spend(d: &Draw<'_>) -> Option<()> {

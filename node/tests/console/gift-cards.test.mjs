@@ -96,7 +96,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
   });
   await cluster.email(EMAIL, /credited to your voucher/);
   await other.locator("#apply").click();
-  await order(other, "Pay with voucher");
+  await order(other, "Pay with gift card");
   await other.locator(".ticket .qr").first().waitFor();
   await node.call("POST", `/v1/events/${second}/orders/${order_id}/refund`, {
     reason: "ill",

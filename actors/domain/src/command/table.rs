@@ -487,8 +487,9 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.hold_renewal(request, *hold, *buyer, *code, cart, changes);
     167 ReserveGiftCard "reserve_gift_card" Partner Neither Repeated Other 4 =>
         { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }
+        [1 further: Vec<(u128, i64)> => SeveralGiftCards]
         // The command runs the season checks itself, because a retry must pass.
-        seasons: Ok(()), apply: sale.reserve_gift_card(partner, *hold, *organiser, *order, *card, *amount_max);
+        seasons: Ok(()), apply: sale.reserve_gift_card(partner, *hold, *organiser, *order, (*card, *amount_max), further);
     168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
         { organiser: SaleId, secret: [u8; 32], issue: crate::money::gift_cards::Issue }
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);

@@ -103,7 +103,7 @@ impl Sale {
 
         self.checks_passed = true;
         let money = Money { currency: self.pricing().currency(), amount: checked.due };
-        self.release_gift_card(cmd.hold, Some(cmd.order));
+        self.release_cards_of_hold(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
         self.orders.await_payment(new, &checked.owner, provider, money, deal, self.now_ms);
         // Reserve the offer while this buyer pays.
@@ -158,10 +158,7 @@ impl Sale {
         // Set by an exchange: the old order with its goodwill refunds, and the premium that it carried.
         let (mut exchanged, mut moved_premium) = (None, None);
         let (cause, mut funds) = match trade {
-            Redemption::GiftCard { credit } => {
-                let fund = self.spend_gift_card(owner.id, order, credit);
-                (Cause::Sale, Vec::from_iter(fund))
-            }
+            Redemption::GiftCard { credit } => (Cause::Sale, self.spend_gift_cards(owner.id, order, credit)),
             Redemption::Voucher { key, credit } => {
                 self.credit_voucher(key, credit.saturating_neg());
                 (Cause::Sale, vec![Fund { source: FundSource::Voucher { key }, amount: credit }])

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub use book::Books;
-use onsale_core::collections::Table;
+use onsale_core::collections::{ChunkedSet, Table};
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::orders::payments::Currency;
 use onsale_core::price::sum;
@@ -37,6 +37,9 @@ pub type CardKey = u128;
 pub type Unit = (Currency, u8);
 /// Exchanged orders share the entry of their original purchase.
 pub type EntryId = (OrderId, CardKey);
+
+/// The most cards that can pay for one order.
+pub const CARDS_PER_ORDER_MAX: usize = 5;
 
 /// The order of a card that was imported, or converted from a voucher.
 pub(crate) const NO_ORDER: OrderId = OrderId(0);
@@ -99,7 +102,7 @@ pub struct GiftCards {
     is_selling: bool,
     entries: Table<EntryId, Entry>,
     /// The reservations by hold, and those without a hold by the time at which they end.
-    holds: Table<HoldId, EntryId>,
+    holds: ChunkedSet<(HoldId, EntryId)>,
     deadlines: BTreeSet<(u64, EntryId)>,
     /// The vouchers whose conversion a restore has undone. They cannot pay, because their cards may have been spent.
     frozen_vouchers: BTreeSet<CardKey>,
@@ -183,19 +186,25 @@ impl GiftCards {
         self.entries.iter()
     }
 
+    /// Returns the entries that have a reservation for a hold.
+    fn of_hold(&self, hold: HoldId) -> Vec<EntryId> {
+        let all = (hold, (OrderId(0), 0))..=(hold, (OrderId(u128::MAX), u128::MAX));
+        Vec::from_iter(self.holds.range(all).map(|(_, id)| id))
+    }
+
     fn store(&mut self, id @ (order, key): EntryId, entry: Entry) {
         if order == NO_ORDER && entry.net() > 0 {
             self.frozen_vouchers.remove(&key);
         }
         if let Some(old) = self.entries.get(id).and_then(|it| it.reservation) {
             match old.hold {
-                Some(hold) => self.holds.remove(hold),
+                Some(hold) => self.holds.remove(&(hold, id)),
                 None => drop(self.deadlines.remove(&(old.deadline_ms(), id))),
             }
         }
         if let Some(new) = entry.reservation {
             match new.hold {
-                Some(hold) => self.holds.set(hold, id),
+                Some(hold) => self.holds.insert((hold, id)),
                 None => drop(self.deadlines.insert((new.deadline_ms(), id))),
             }
         }

@@ -25,13 +25,13 @@ pub(crate) struct LatePart {
     pub channel: ChannelId,
     pub(crate) seats: Vec<SeatRun>,
     pub(crate) price: Arc<Price>,
-    /// The gift card that pays a part of the price, with its amount.
-    pub(crate) gift_card: Option<(u128, i64)>,
+    /// The gift cards that pay a part of the price, with their amounts.
+    pub(crate) gift_cards: Vec<(u128, i64)>,
     /// A bank statement that arrives after this time is too late.
     pub(crate) until_ms: u64,
 }
 
-stored!(LatePart: basket own buyer channel seats price gift_card until_ms);
+stored!(LatePart: basket own buyer channel seats price gift_cards until_ms);
 
 impl LatePart {
     pub(crate) fn expired_hold(&self) -> ExpiredHold {

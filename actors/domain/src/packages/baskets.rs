@@ -142,15 +142,14 @@ impl Sale {
 }
 
 impl StoredValue<'_> {
-    /// Returns what a gift card pays for this event's part, which must be the rest of its price.
+    /// Returns what gift cards pay for this event's part, which must be the rest of its price.
     pub(crate) fn basket_credit(self, basket: &Basket, own: BasketPart) -> Result<i64, Rejection> {
         let price = self.book.orders.owed_for(own.hold).ok_or(Rejection::NoPrices)?;
         if price.currency != basket.currency {
             return Err(Rejection::AnotherCurrency);
         }
         let credit = price.amount.saturating_sub(own.total);
-        let reserved = self.reserved_gift_card(own.hold, basket.order);
-        if credit != 0 && reserved.is_none_or(|(_, amount)| amount != credit) {
+        if credit != 0 && self.gift_card_part(own.hold, basket.order) != credit {
             return Err(Rejection::SeasonPriceDiffers);
         }
         Ok(credit)

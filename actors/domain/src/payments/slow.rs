@@ -147,8 +147,9 @@ impl Sale {
         };
         let mut details = details(until_ms, Some(transfer));
         details.counts_booking_day = self.has(Feature::BookingDays);
-        details.gift_card =
-            self.stored_value().reserved_gift_card(hold.id, order).filter(|_| details.counts_booking_day);
+        if details.counts_booking_day {
+            details.gift_cards = self.stored_value().reserved_gift_cards(hold.id, order);
+        }
         Ok(Some(details))
     }
 

@@ -45,7 +45,7 @@ impl Sale {
         let slow = self.check_slow_payment(order, held.hold(), provider, None)?;
 
         self.checks_passed = true;
-        self.release_gift_card(id, None);
+        self.release_cards_of_hold(id, None);
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());
         self.orders.await_payment(new, hold, provider, money, None, self.now_ms);

@@ -41,7 +41,7 @@ impl StoredValue<'_> {
         let is_reserved = matches!(payment.deal.as_deref(), Some(Deal::Voucher { key }) if *key == voucher)
             && payment.is_processing()
             && Feature::ReservedVouchers.is_active_at(self.book.level)
-            && self.reserved_gift_card(payment.hold, payment.order).is_none();
+            && self.gift_card_part(payment.hold, payment.order) == 0;
         if !is_reserved {
             return None;
         }

@@ -335,7 +335,7 @@ pub(super) fn gift_cards() -> [Service; 5] {
     let (organiser, order) = (onsale_core::ids::SaleId::of_organiser("opera"), onsale_core::ids::OrderId(1));
     [
         Service::IssueGiftCards { organiser, secret: [7; 32], issue: onsale_domain::money::gift_cards::Issue::Convert { vouchers: vec![5] } },
-        Service::ReserveGiftCard { hold: onsale_core::ids::HoldId(1), order, organiser, card: 5, amount_max: 500 },
+        Service::ReserveGiftCard { hold: onsale_core::ids::HoldId(1), order, organiser, card: 5, amount_max: 500, further: Vec::new() },
         Service::RefundToGiftCard { order, places: vec![0] },
         Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true },
         Service::HonourGiftCard { is_test: false, number: 1, is_honoured: true },

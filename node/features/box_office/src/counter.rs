@@ -20,6 +20,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, VoucherCode};
 use onsale_api::responses::{Applied, Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
+use onsale_core::features::Feature;
 use onsale_core::hold::Hold;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
 use onsale_core::rejection::Rejection;
@@ -27,7 +28,7 @@ use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::event::PriceWithList;
 use onsale_domain::holds::cart::CounterCart;
-use onsale_domain::money::gift_cards::CardView;
+use onsale_domain::money::gift_cards::{CARDS_PER_ORDER_MAX, CardView};
 use onsale_domain::orders::till::{Method, Tender};
 use onsale_domain::sale::HoldLookup;
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
@@ -139,7 +140,10 @@ impl BoxOfficeAdmin {
         let (caller, key) = (&call.caller, call.key);
         let method: Method = PaymentMethod::of_reference(&request.payment_reference).into();
         let (expected_total, tendered) = (request.total, request.tendered);
-        let code = request.voucher.clone();
+        let (code, further_codes) = (request.voucher.clone(), request.further_gift_cards.clone());
+        if !further_codes.is_empty() && (code.is_none() || further_codes.len() >= CARDS_PER_ORDER_MAX) {
+            return Err(Problem::bad_request(message!("sell.several_cards", CARDS_PER_ORDER_MAX)).into());
+        }
         if code.is_some() && self.node.agent_of(caller).is_some() {
             return Err(not_for_agents().into());
         }
@@ -155,7 +159,7 @@ impl BoxOfficeAdmin {
         let replica = self.node.leading_replica(event_id)?;
         self.venue(&replica, key).await?;
         self.node.check_in_scope(caller, event_id, Subject::Hold(hold)).await?;
-        let mut gift_card = None;
+        let mut gift_cards = Vec::new();
         let voucher = match (code, expected_total) {
             (None, _) => None,
             (Some(_), None) => {
@@ -163,15 +167,15 @@ impl BoxOfficeAdmin {
                 return Err(Problem::bad_request(reason).into());
             }
             (Some(code), Some(left_to_pay)) => {
-                gift_card = self.money.gift_card_for(event_id, &code).await?;
+                gift_cards = Box::pin(self.paying_cards(event_id, &code, &further_codes)).await?;
                 let voucher = self.node.read(&replica, move |sale, _| onsale_api::voucher::key_in(sale, &code));
                 Some((voucher.await?, left_to_pay))
             }
         };
-        let card = gift_card.clone();
+        let cards = gift_cards.clone();
         // On a retry the hold is gone. The checks are skipped, and the sale repeats its first answer.
         let check = move |sale: &Sale, _| {
-            sale.hold(hold).map_or(Ok(0), |held| {
+            sale.hold(hold).map_or(Ok(Vec::new()), |held| {
                 if last_answered.is_some_and(|it| it > sale.primary_places(&held.seats).seats()) {
                     return Err(Problem::rejected(Rejection::UnknownTicket));
                 }
@@ -179,14 +183,19 @@ impl BoxOfficeAdmin {
                 check_group(sale, held)?;
                 crate::answers::check_required(sale, hold, &answered)?;
                 let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
-                let credit = match &card {
-                    Some((_, card)) => card_balance(sale, event_id, card, Some(hold)).min(total),
-                    None => voucher.map_or(0, |(key, _)| sale.spendable(key).min(total)),
-                };
-                check_amounts(total - credit, expected_total, tendered).map(|()| credit)
+                let (mut left, mut amounts) = (total, Vec::<(u128, i64)>::new());
+                if cards.is_empty() {
+                    left -= voucher.map_or(0, |(key, _)| sale.spendable(key).min(total));
+                }
+                for (_, card) in &cards {
+                    let amount = card_balance(sale, event_id, card, Some(hold)).min(left);
+                    amounts.push((card.key, amount));
+                    left -= amount;
+                }
+                check_amounts(left, expected_total, tendered).map(|()| amounts)
             })
         };
-        let credit = self.node.read(&replica, check).await??;
+        let amounts = self.node.read(&replica, check).await??;
         self.node.add_house_box_office(caller).await?;
         let contact = if contact == Person::default() {
             None
@@ -206,8 +215,11 @@ impl BoxOfficeAdmin {
             }
         }
 
-        if let Some((organiser, card)) = gift_card {
-            let reserve = Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max: credit };
+        if let (Some(&(organiser, _)), Some((&(card, amount_max), further))) =
+            (gift_cards.first(), amounts.split_first())
+        {
+            let reserve =
+                Service::ReserveGiftCard { hold, order, organiser, card, amount_max, further: further.to_vec() };
             self.node.command_as(seller(caller), event_id, key, reserve.into()).await?;
         }
         let tender =
@@ -223,6 +235,21 @@ impl BoxOfficeAdmin {
             }
         }
         Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?)
+    }
+
+    /// Finds a sale's gift cards, each once and with its organiser. A single code may be a voucher, and then finds none.
+    async fn paying_cards(&self, event_id: SaleId, first: &str, further: &[String]) -> Answer<Vec<(SaleId, CardView)>> {
+        let mut cards = Vec::from_iter(self.money.gift_card_for(event_id, first).await?);
+        let refusal = || Problem::bad_request(message!("sell.several_cards", CARDS_PER_ORDER_MAX));
+        for code in further {
+            self.node.require_level(Feature::SeveralGiftCards.level())?;
+            let found = self.money.gift_card_for(event_id, code).await?;
+            let (organiser, card) = found.filter(|_| !cards.is_empty()).ok_or_else(refusal)?;
+            if cards.iter().all(|(_, earlier)| earlier.key != card.key) {
+                cards.push((organiser, card));
+            }
+        }
+        Ok(cards)
     }
 
     async fn get_voucher_balance(

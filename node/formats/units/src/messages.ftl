@@ -498,6 +498,7 @@ console-detail-sell-free_gift_card = only staff who may refund can give a gift c
 console-detail-sell-group = the counter sells group tickets only to at least { $needed } people together. Add tickets, or choose another ticket type
 console-detail-sell-group_online = the counter cannot sell group tickets until the upgrade is finished. Choose another ticket type
 console-detail-sell-outside = only the venue's own box office can sell house seats, issue complimentary tickets and make reservations. Sell available seats instead
+console-detail-sell-several_cards = an order takes one voucher, or up to { $max } of the organiser's gift cards. Check the codes, or remove one
 console-detail-sell-phone = phone: must be a phone number such as +44 7700 900123, but { $why }
 console-detail-sell-until = the time for collection must be in the future, and no later than { $time }
 console-detail-series-seat = the plan of this date has no seat { $seat }, or has several. Choose the seats on its own map

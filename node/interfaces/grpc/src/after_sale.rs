@@ -25,6 +25,7 @@ use onsale_tickets::TicketId;
 use tonic::{Request, Status};
 
 use crate::call::Call;
+use crate::gift_cards::Tendered;
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, execute_command, id_or_key, parse_id};
@@ -195,6 +196,10 @@ impl AfterSale {
         references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
         let message = request.get_mut();
+        let is_voucher = matches!(message.deal, Some(pb::make_deal_request::Deal::Voucher(_)));
+        if !is_voucher && !message.further_gift_cards.is_empty() {
+            return Err(status::bad_field("further_gift_cards", "needs a gift card in `voucher`"));
+        }
         // No payment page is needed if the partner has taken the money, or allows only a total of zero.
         let order_to_pay =
             message.order.as_mut().filter(|_| message.payment_reference.is_empty() && message.total_max != Some(0));
@@ -203,7 +208,9 @@ impl AfterSale {
             contacts::store_for_payment(&self.port, &request, "order.", order, Vec::new()).await?;
             if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
                 let call = Call::new(&request);
-                crate::gift_cards::reserve(&self.port, &call, order, code, None).await?;
+                let codes = std::iter::once(code).chain(&request.get_ref().further_gift_cards);
+                let codes = Vec::from_iter(codes.map(|code| Tendered { code: code.clone(), amount: None }));
+                crate::gift_cards::reserve(&self.port, &call, order, &codes).await?;
             }
         }
         let result = self.sales.execute(request).await?;

@@ -21,6 +21,7 @@ use tokio::time::{sleep, timeout_at};
 use tonic::{Request, Status};
 
 use crate::call::Call;
+use crate::gift_cards::Tendered;
 use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::reads::{self, Consistency, Location};
@@ -45,7 +46,7 @@ impl Baskets {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let call = Call::new(&request);
         let parts = request.get_ref().parts.iter();
-        let gift_cards = Vec::from_iter(parts.map(|it| (it.gift_card.clone(), it.gift_card_amount)));
+        let gift_cards = Vec::from_iter(parts.map(cards_of));
         let (basket, payments) = parse_basket(request.into_inner(), reader.partner)?;
         let started = timeout_at(deadline, self.start(&call, basket, payments, &gift_cards)).await;
         let payment = Some(started.map_err(|_| status::unknown_outcome())??);
@@ -76,13 +77,13 @@ impl Baskets {
         Baskets { port, seat_maps: SeatMaps::default() }
     }
 
-    /// `payments` and `gift_cards` (a code and an amount) have one item for each of the basket's parts.
+    /// `payments` and `gift_cards` have one item for each of the basket's parts.
     async fn start(
         &self,
         call: &Call,
         mut basket: Basket,
         mut payments: Vec<pb::StartPaymentRequest>,
-        gift_cards: &[(String, i64)],
+        gift_cards: &[Vec<Tendered>],
     ) -> Result<pb::Payment, Status> {
         let partners = self.port.partners()?;
         let offers = Vec::from_iter(basket.parts.iter().map(|part| self.offer(call, part.event)));
@@ -101,9 +102,9 @@ impl Baskets {
             payment.provider.clone_from(&provider);
         }
 
-        for (payment, (code, amount)) in payments.iter().zip(gift_cards) {
-            if *amount > 0 && !code.is_empty() {
-                let reserved = crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
+        for (payment, cards) in payments.iter().zip(gift_cards) {
+            if !cards.is_empty() {
+                let reserved = crate::gift_cards::reserve(&self.port, call, payment, cards);
                 reserved.await.map_err(|error| with_event_id(SaleId(payment.event_id), error))?;
             }
         }
@@ -224,12 +225,26 @@ fn parse_basket(
         if !(0..=total.max(0)).contains(&part.gift_card_amount) {
             violations.add(&field("gift_card_amount"), "must be between 0 and the part's total");
         }
-        let total = total.saturating_sub(part.gift_card_amount);
+        let mut total = total.saturating_sub(part.gift_card_amount);
+        for card in &part.further_gift_cards {
+            if !(0..=total.max(0)).contains(&card.amount) {
+                violations.add(&field("further_gift_cards"), "must pay between 0 and the rest of the part's total");
+            }
+            total = total.saturating_sub(card.amount);
+        }
         basket.parts.push(BasketPart { event, hold, total });
         (payment.idempotency_key, payment.order_id) = (first.idempotency_key.clone(), order_id.clone());
         payments.push(payment);
     }
     violations.finish((basket, payments)).map_err(status::bad_request)
+}
+
+/// Returns the gift cards that pay something of a part.
+fn cards_of(part: &pb::BasketPart) -> Vec<Tendered> {
+    let further = part.further_gift_cards.iter().map(|it| (&it.code, it.amount));
+    let all = std::iter::once((&part.gift_card, part.gift_card_amount)).chain(further);
+    let paying = all.filter(|(code, amount)| *amount > 0 && !code.is_empty());
+    Vec::from_iter(paying.map(|(code, amount)| Tendered { code: code.clone(), amount: Some(amount) }))
 }
 
 /// Checks that the first event may take the money of the others.

@@ -5,11 +5,12 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::money::gift_cards::{CardView, FindCards};
+use onsale_domain::money::gift_cards::{CARDS_PER_ORDER_MAX, CardView, FindCards};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::EncryptedCommand;
 use onsale_engine::routing::peer::ReaderIdentity;
@@ -65,13 +66,19 @@ pub(crate) fn quote(
     Ok(response)
 }
 
-/// Reserves `amount` for a payment. Without an amount, it reserves as much as it can, if the code is a gift card.
+/// A code with which a caller wants to pay.
+pub(crate) struct Tendered {
+    pub code: String,
+    /// `None` for as much as it can pay.
+    pub amount: Option<i64>,
+}
+
+/// Reserves the cards' money for a payment. A single code without an amount may be the event's own voucher instead.
 pub(crate) fn reserve<'a>(
     port: &'a Port,
     call: &'a Call,
     payment: &'a pb::StartPaymentRequest,
-    code: &'a str,
-    amount: Option<i64>,
+    codes: &'a [Tendered],
 ) -> BoxFuture<'a, Result<(), Status>> {
     Box::pin(async move {
         let order = id_or_key(payment.order_id.clone(), payment.idempotency_key.clone());
@@ -80,14 +87,32 @@ pub(crate) fn reserve<'a>(
             return Ok(());
         };
         let (event, hold, order) = (SaleId(payment.event_id), HoldId(hold), OrderId(order));
-        let Some((organiser, card)) = find(port, event, code).await else {
-            return amount.map_or(Ok(()), |_| Err(status::refused(Rejection::UnknownVoucher)));
+        if codes.len() > CARDS_PER_ORDER_MAX {
+            let reason = format!("an order takes at most {CARDS_PER_ORDER_MAX} gift cards");
+            return Err(status::bad_field("further_gift_cards", reason));
+        }
+        let (mut issuer, mut further) = (None, Vec::new());
+        for Tendered { code, amount } in codes {
+            let Some((organiser, card)) = find(port, event, code).await else {
+                let may_be_voucher = codes.len() == 1 && amount.is_none();
+                return if may_be_voucher { Ok(()) } else { Err(status::refused(Rejection::UnknownVoucher)) };
+            };
+            let is_usable = !card.is_blocked && !card.is_disputed();
+            let available = if is_usable { card.available_to(event, Some(hold)) } else { 0 };
+            further.push((card.key, amount.unwrap_or(available)));
+            issuer = Some(organiser);
+        }
+        let Some(organiser) = issuer else {
+            return Ok(());
         };
-        let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
+        let (card, amount_max) = further.remove(0);
+        if !further.is_empty() && !Feature::SeveralGiftCards.is_active_at(port.router().log_level()) {
+            return Err(status::upgrade_unfinished(Feature::SeveralGiftCards.level()));
+        }
         let command = EncryptedCommand {
             event_id: event,
             key: None,
-            service: Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max },
+            service: Service::ReserveGiftCard { hold, order, organiser, card, amount_max, further },
         };
         execute_command(port, call, command).await.map(drop)
     })

@@ -94,7 +94,7 @@ async fn page(cx: Context) -> Reply {
     let unlock = async {
         let result = quotes::unlock(&picker, trip.clone(), &mut products).await;
         if let Err(error) = &result
-            && picker.accept_referral(error).await
+            && picker.accept_other_code(error).await?
         {
             return Ok(false);
         }
@@ -129,7 +129,8 @@ async fn page(cx: Context) -> Reply {
     let body = html! {
         @if replaces { (ui::notice(Tone::Info, cx.t("seats.replaces"))) }
         @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
-        @if picker.is_referred { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
+        @if picker.code_kind == visit::CodeKind::Payment { (ui::notice(Tone::Success, cx.t("gift_card.accepted"))) }
+        @if picker.code_kind == visit::CodeKind::Referral { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
         (group)
         @if cx.value("group").is_empty() { (links) }
         (chooser)

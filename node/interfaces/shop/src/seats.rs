@@ -166,8 +166,8 @@ fn extra_fields(cx: &Context, sale: &Sale, failure: Option<&Failure>) -> Markup 
         }
         @if sale.offer.takes_codes || has_code {
             details.card open[has_code || sale.offer.ticket_types.is_empty()] {
-                summary { (cx.t("seats.have_code")) }
-                (Field::new(cx, "code", cx.t("seats.code")).hint(cx.t("seats.code_hint")).autocomplete("off").max(64))
+                summary { (cx.t("gift_card.have_code")) }
+                (Field::new(cx, "code", cx.t("gift_card.any_code")).hint(cx.t("seats.code_hint")).autocomplete("off").max(64))
             }
         }
         @if !others.is_empty() { p.muted.small { (cx.tf("seats.types_hint", &[("types", &others.join(" / "))])) } }

@@ -47,10 +47,20 @@ pub fn shown(cx: &Context) -> Option<i64> {
 /// Answers the script. A selection that cannot be priced has no total, and the buyer learns why on continuing.
 pub async fn reply(cx: &Context, sale: &Sale, selection: Result<Selection, Error>) -> Reply {
     let priced = async {
-        let selection = selection?;
+        let mut selection = selection?;
         let (lines, is_exact) = lines(cx, sale, &selection).await.ok_or(Error::NotFound)?;
-        let total = async { quote(cx, sale, &selection, lines).await.map_err(Error::from) };
-        let total = limit_code_attempts(cx, selection.codes.len(), Box::pin(total)).await?;
+        let codes = selection.codes.len();
+        let total = async {
+            let error = match quote(cx, sale, &selection, lines.clone()).await {
+                Ok(total) => return Ok(total),
+                Err(refusal) => Error::from(refusal),
+            };
+            if !selection.accept_voucher(cx, &error).await? {
+                return Err(error);
+            }
+            quote(cx, sale, &selection, lines).await.map_err(Error::from)
+        };
+        let total = limit_code_attempts(cx, codes, Box::pin(total)).await?;
         Ok::<_, Error>((total, is_exact))
     };
     let priced = Box::pin(priced).await;

@@ -386,6 +386,7 @@ fn basket_sample<'a>(node: &'a TestNode, label: &'static str, event_id: u64) -> 
             total: held.price.unwrap().total,
             gift_card: String::new(),
             gift_card_amount: 0,
+            further_gift_cards: Vec::new(),
             payment: Some(pb::StartPaymentRequest {
                 event_id,
                 idempotency_key: order_id.clone(),

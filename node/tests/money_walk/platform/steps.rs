@@ -96,13 +96,15 @@ impl Walk<'_> {
     }
 
     /// Returns the printed order. The buyer pays `cash` into the organiser's till.
-    fn sell_at_counter(&mut self, order: &mut Order, cash: i64, gift_card: Option<&str>) -> Value {
+    fn sell_at_counter(&mut self, order: &mut Order, cash: i64, gift_cards: &[String]) -> Value {
         let (site, event) = (self.site, self.events[order.event]);
         let post =
             |route: &str, body| site.ok(event.organiser, "POST", &format!("events/{}/counter/{route}", event.id), body);
         let cart = post("holds", json!({ "lines": [{ "section": 0, "quantity": order.tickets }] }));
-        let body =
-            json!({ "hold_id": cart["hold_id"], "payment_reference": "cash", "total": cash, "voucher": gift_card });
+        let body = json!({
+            "hold_id": cart["hold_id"], "payment_reference": "cash", "total": cash,
+            "voucher": gift_cards.first(), "further_gift_cards": gift_cards.get(1..).unwrap_or_default(),
+        });
         let printed = post("orders", body);
         let id = uuid::Uuid::parse_str(&text(&printed["order_id"])).unwrap();
         order.id = Bytes::copy_from_slice(id.as_bytes());
@@ -206,7 +208,7 @@ pub(super) fn at_reseller(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn at_counter(walk: &mut Walk<'_>) -> Result<()> {
     let mut order = walk.new_order(&SHOWS, Seller::Counter)?;
     let total = order.total();
-    walk.sell_at_counter(&mut order, total, None);
+    walk.sell_at_counter(&mut order, total, &[]);
     walk.add_order(order);
     Ok(())
 }
@@ -216,7 +218,7 @@ pub(super) fn buy_gift_card(walk: &mut Walk<'_>) -> Result<()> {
     let mut order = walk.new_order(&GIFT_SHOPS, seller)?;
     order.tickets = 1;
     let code = if seller == Seller::Counter {
-        text(&walk.sell_at_counter(&mut order, GIFT_CARD, None)["tickets"][0]["code"])
+        text(&walk.sell_at_counter(&mut order, GIFT_CARD, &[])["tickets"][0]["code"])
     } else {
         let holder = walk.pick_holder(&order)?;
         let payment = walk.check_out(std::slice::from_ref(&order), account(holder));
@@ -232,20 +234,24 @@ pub(super) fn buy_gift_card(walk: &mut Walk<'_>) -> Result<()> {
 pub(super) fn spend_gift_card(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (organiser, code)) = (walk.site, walk.pick(&walk.gift_cards.clone())?);
     walk.pay_buyers();
-    let balance = site.gift_card_balance(organiser, &code).unwrap();
-    ensure!(balance > 0, "the card is empty");
-    print!("{balance} on the card: ");
+    // The organiser's newest other card pays what the first one leaves.
+    let second = walk.gift_cards.iter().rfind(|(owner, other)| *owner == organiser && *other != code);
+    let codes = Vec::from_iter([code].into_iter().chain(second.map(|(_, other)| other.clone())));
+    let balance: i64 = codes.iter().map(|code| site.gift_card_balance(organiser, code).unwrap()).sum();
+    ensure!(balance > 0, "the cards are empty");
+    print!("{balance} on {} cards: ", codes.len());
     let dates = Vec::from_iter(DATES.into_iter().filter(|it| walk.events[*it].organiser == organiser));
     let seller = walk.pick(&[Seller::Shop, Seller::Counter])?;
     let mut order = walk.new_order(&dates, seller)?;
     let rest = (order.total() - balance).max(0);
     if seller == Seller::Counter {
-        walk.sell_at_counter(&mut order, rest, Some(&code));
+        walk.sell_at_counter(&mut order, rest, &codes);
     } else {
         let holder = walk.pick_holder(&order)?;
         let request = pb::MakeDealRequest {
             order: Some(walk.hold(&order, account(holder))),
-            deal: Some(pb::make_deal_request::Deal::Voucher(code)),
+            deal: Some(pb::make_deal_request::Deal::Voucher(codes[0].clone())),
+            further_gift_cards: codes[1..].to_vec(),
             ..Default::default()
         };
         let deal = rpc!(site.partner(seller), AfterSale.make_deal, request).unwrap();

@@ -24,8 +24,8 @@ pub struct PaymentDetails {
     pub refusal: String,
     /// A bank transfer that is recorded after its hold has expired counts if the bank booked it in time.
     pub counts_booking_day: bool,
-    /// The gift card that pays the rest of a bank transfer's hold, with its amount.
-    pub gift_card: Option<(u128, i64)>,
+    /// The gift cards that pay the rest of a bank transfer's hold, with their amounts.
+    pub gift_cards: Vec<(u128, i64)>,
     /// The charge with the instalments that were booked in time, once they are owed back.
     pub owed_instalments: Option<PaymentReference>,
     /// The money is on its way.
@@ -62,7 +62,7 @@ pub struct BankTransfer {
     pub bookings: Vec<(PaymentReference, i64)>,
 }
 
-stored!(PaymentDetails: refusal [530: 1 counts_booking_day, 2 gift_card, 3 owed_instalments] is_pending keep_until_ms wait transfer);
+stored!(PaymentDetails: refusal [530: 1 counts_booking_day, 2 gift_cards, 3 owed_instalments] is_pending keep_until_ms wait transfer);
 stored!(WaitStage: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
 stored!(BankTransfer: account reference due_ms bookings);
 

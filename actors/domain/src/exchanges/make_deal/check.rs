@@ -84,7 +84,7 @@ impl Sale {
         let held = self.seating.check_hold(owner.id, owner.partner);
         let now_ms = at_ms.max(self.now_ms);
         let held = held.and_then(|held| self.check_checkout_at(held.hold(), now_ms).map(|()| held));
-        let gift_card = self.stored_value().reserved_gift_card(owner.id, order);
+        let by_cards = self.stored_value().gift_card_part(owner.id, order);
         let (credit, trade) = match deal {
             Deal::Resale { ticket, price } => {
                 return self.check_resale(*ticket, *price, order, owner, now_ms);
@@ -99,8 +99,8 @@ impl Sale {
                 return Err(Rejection::PartOfSeason { first_event_id: parts.first().map_or(0, |(event, _)| event.0) });
             }
             Deal::DateExchange => return Err(Rejection::PartOfSeason { first_event_id: 0 }),
-            Deal::Voucher { .. } if gift_card.is_some() => {
-                let credit = gift_card.map_or(0, |(_, reserved)| reserved.min(total));
+            Deal::Voucher { .. } if by_cards > 0 => {
+                let credit = by_cards.min(total);
                 (credit, Redemption::GiftCard { credit })
             }
             Deal::Voucher { key } => {

@@ -63,8 +63,12 @@ impl GiftCards {
             // The organiser decides again, because the money may have been spent since the restore.
             if let Some(reservation) = &mut entry.reservation {
                 reservation.is_granted = None;
-                if let Some(other) = reservation.hold.and_then(|hold| self.holds.get(hold)) {
-                    self.drop_reservation(other);
+                if let Some(hold) = reservation.hold {
+                    // The hold gets the cards that it had in the recording, and no others.
+                    let kept = recorded.of_hold(hold);
+                    for other in self.of_hold(hold).into_iter().filter(|it| !kept.contains(it)) {
+                        self.drop_reservation(other);
+                    }
                 }
             }
             self.store(id, entry);

@@ -1,11 +1,12 @@
 //! Reserves a card's money before an event takes it.
 //!
-//! A command is rejected as pending while the organiser decides, and its caller sends it again. A reservation for a hold
-//! ends with that hold, or when another payment starts for it.
+//! A command is rejected as pending while the organiser decides, and its caller sends it again. A hold can have
+//! reservations on several cards. They end with that hold, or when another payment starts for it.
 
 use onsale_core::bounds::PINNED_MS;
 use onsale_core::change::{Change, Fact};
 use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 
 use super::{CardKey, EntryId, Reservation};
@@ -26,14 +27,52 @@ impl Reservation {
 }
 
 impl Sale {
-    /// Takes reserved money from a card, and drafts it.
-    pub(crate) fn spend_gift_card(&mut self, hold: HoldId, order: OrderId, amount: i64) -> Option<Fund> {
-        let (key, _) = self.stored_value().reserved_gift_card(hold, order).filter(|_| amount > 0)?;
-        self.change_gift_entry((order, key), |entry| {
-            entry.debited = entry.debited.saturating_add(amount);
-            entry.reservation = None;
-        });
-        Some(Fund { source: FundSource::Voucher { key }, amount })
+    /// Takes reserved money from a hold's cards, and drafts it. Each card is a fund, so it gets back only what it paid.
+    pub(crate) fn spend_gift_cards(&mut self, hold: HoldId, order: OrderId, mut left: i64) -> Vec<Fund> {
+        let mut funds = Vec::new();
+        for (key, reserved) in self.stored_value().reserved_gift_cards(hold, order) {
+            let amount = reserved.min(left);
+            if amount <= 0 {
+                break;
+            }
+            self.change_gift_entry((order, key), |entry| {
+                entry.debited = entry.debited.saturating_add(amount);
+                entry.reservation = None;
+            });
+            left = left.saturating_sub(amount);
+            funds.push(Fund { source: FundSource::Voucher { key }, amount });
+        }
+        funds
+    }
+
+    /// Succeeds if the organiser has granted each card's amount. Otherwise it requests them, in place of the hold's
+    /// other reservations. If one is refused, the hold keeps none.
+    pub(crate) fn request_gift_reservations(
+        &mut self,
+        hold: HoldId,
+        order: OrderId,
+        cards: &[(CardKey, i64)],
+    ) -> Result<(), Rejection> {
+        let ids = Vec::from_iter(cards.iter().map(|(key, _)| (order, *key)));
+        let mut existing = ids.iter().filter_map(|id| self.stored_value().gift_entry(*id)?.reservation);
+        if existing.any(|it| it.hold != Some(hold)) {
+            return Err(Rejection::OrderIdInUse);
+        }
+        for id in self.stored_value().gift_entries_of_hold(hold).into_iter().filter(|it| !ids.contains(it)) {
+            self.end_gift_reservation(id);
+        }
+        let mut result = Ok(());
+        for &(key, amount) in cards {
+            match self.request_gift_reservation((order, key), Some(hold), amount) {
+                Ok(()) => {}
+                Err(pending) if pending.is_pending() => result = Err(pending),
+                Err(refusal) => {
+                    self.release_cards_of_hold(hold, None);
+                    return Err(refusal);
+                }
+            }
+        }
+        result
     }
 
     /// Succeeds if the organiser has granted `limit`. Otherwise it requests it.
@@ -48,8 +87,8 @@ impl Sale {
             return Err(Rejection::OrderIdInUse);
         }
         let Some(existing) = existing.filter(|it| it.limit == limit) else {
-            if let Some(hold) = hold {
-                self.release_gift_card(hold, None);
+            if hold.is_some() {
+                self.end_gift_reservation(id);
             }
             let reservation = Reservation { hold, limit, request: self.next_serial(), is_granted: None };
             self.change_gift_entry(id, |it| it.reservation = Some(reservation));
@@ -69,30 +108,31 @@ impl Sale {
         Err(rejection)
     }
 
-    /// Succeeds if a restored hold has the reservation that it had before it expired. Otherwise it requests it.
-    pub(crate) fn reserve_gift_card_again(
+    /// Succeeds if a restored hold has the reservations that it had before it expired. Otherwise it requests them.
+    pub(crate) fn reserve_gift_cards_again(
         &mut self,
         hold: HoldId,
         order: OrderId,
-        card: Option<(CardKey, i64)>,
+        cards: &[(CardKey, i64)],
     ) -> Result<(), Rejection> {
-        let Some((key, amount)) = card else {
+        if cards.is_empty() {
             return Ok(());
-        };
+        }
         self.gift_cards().ok_or(Rejection::UnknownVoucher)?;
         self.extensions.protocol.check_capacity()?;
-        self.request_gift_reservation((order, key), Some(hold), amount)
+        self.request_gift_reservations(hold, order, cards)
     }
 
     pub(crate) fn end_gift_reservation(&mut self, id: EntryId) {
         self.change_gift_entry(id, |it| it.reservation = None);
     }
 
-    /// Ends a hold's reservation, unless it is for the order `kept`.
-    pub(crate) fn release_gift_card(&mut self, hold: HoldId, kept: Option<OrderId>) {
-        let id = self.gift_cards().and_then(|it| it.holds.get(hold));
-        if let Some(id) = id.filter(|(order, _)| Some(*order) != kept) {
-            self.end_gift_reservation(id);
+    /// Ends a hold's reservations, unless they are for the order `kept`.
+    pub(crate) fn release_cards_of_hold(&mut self, hold: HoldId, kept: Option<OrderId>) {
+        for id @ (order, _) in self.stored_value().gift_entries_of_hold(hold) {
+            if Some(order) != kept {
+                self.end_gift_reservation(id);
+            }
         }
     }
 
@@ -103,7 +143,7 @@ impl Sale {
             if let Fact::HoldReleased { hold, .. } | Fact::HoldExpired { hold, .. } | Fact::OrderPlaced { hold, .. } =
                 change.fact
             {
-                self.release_gift_card(hold, None);
+                self.release_cards_of_hold(hold, None);
             }
         }
         while self.stored_value().gift_cards_due_ms() <= self.now_ms
@@ -133,21 +173,33 @@ impl Sale {
 }
 
 impl StoredValue<'_> {
-    /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
-    /// escape a chargeback.
-    pub(crate) fn gift_card_credit(self, hold: HoldId, available: i64) -> i64 {
-        match self.book.pricing().price_of_hold(hold).filter(|_| !self.sells_gift_cards()) {
-            Some(priced) if available >= priced.price.total => priced.price.total,
-            Some(priced) => priced.price_list.list.round_down_to_step(available.max(0)),
-            None => 0,
-        }
+    /// Returns what a card with this much `available` pays for a hold, after others have `paid` their part. A card
+    /// cannot buy another one, which would escape a chargeback.
+    pub(crate) fn gift_card_credit(self, hold: HoldId, paid: i64, available: i64) -> i64 {
+        let Some(priced) = self.book.pricing().price_of_hold(hold).filter(|_| !self.sells_gift_cards()) else {
+            return 0;
+        };
+        let left = priced.price.total.saturating_sub(paid);
+        if available >= left { left } else { priced.price_list.list.round_down_to_step(available.max(0)) }
     }
 
-    /// Returns the card that is reserved for a hold and its future order, and the amount.
-    pub(crate) fn reserved_gift_card(self, hold: HoldId, order: OrderId) -> Option<(CardKey, i64)> {
-        let id @ (reserved_for, key) = self.gift_cards?.holds.get(hold)?;
-        let amount = self.gift_entry(id)?.reserved();
-        (reserved_for == order && amount > 0).then_some((key, amount))
+    #[inline]
+    fn gift_entries_of_hold(self, hold: HoldId) -> Vec<EntryId> {
+        self.gift_cards.map(|it| it.of_hold(hold)).unwrap_or_default()
+    }
+
+    /// Returns the cards that are reserved for a hold and its future order, with their amounts, oldest request first.
+    pub(crate) fn reserved_gift_cards(self, hold: HoldId, order: OrderId) -> Vec<(CardKey, i64)> {
+        let ids = self.gift_entries_of_hold(hold).into_iter().filter(|(reserved_for, _)| *reserved_for == order);
+        let mut cards = Vec::from_iter(ids.filter_map(|id| Some((id.1, self.gift_entry(id)?))));
+        cards.retain(|(_, entry)| entry.reserved() > 0);
+        cards.sort_by_key(|(_, entry)| entry.reservation.map(|it| it.request.number));
+        Vec::from_iter(cards.into_iter().map(|(key, entry)| (key, entry.reserved())))
+    }
+
+    /// Returns what the reserved cards pay together.
+    pub(crate) fn gift_card_part(self, hold: HoldId, order: OrderId) -> i64 {
+        sum(self.reserved_gift_cards(hold, order).into_iter().map(|(_, amount)| amount))
     }
 
     #[inline]

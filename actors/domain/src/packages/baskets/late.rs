@@ -28,7 +28,7 @@ impl Sale {
             channel: hold.channel,
             seats: hold.seats.as_slice().to_vec(),
             price: priced.price,
-            gift_card: self.stored_value().reserved_gift_card(own.hold, basket.order),
+            gift_cards: self.stored_value().reserved_gift_cards(own.hold, basket.order),
             until_ms: hold.deadline_ms.saturating_add(LATE_PAYMENT_MS),
         };
         let now_ms = self.now_ms;
@@ -54,7 +54,7 @@ impl Sale {
         let (id, partner) = (part.own.hold, part.basket.partner);
         let until_ms = until_ms.saturating_add(MARGIN_MS);
         if self.commitments().awaited_basket(id) == Some(order) {
-            self.reserve_gift_card_again(id, order, part.gift_card)?;
+            self.reserve_gift_cards_again(id, order, &part.gift_cards)?;
             let held = self.seating.check_hold(id, partner)?;
             self.keep_hold_until(held, until_ms, changes);
             return Ok(());

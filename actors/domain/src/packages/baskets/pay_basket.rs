@@ -51,7 +51,7 @@ impl Sale {
             None
         };
         let has_gift_card = self.stored_value().basket_credit(basket, own)? > 0;
-        self.release_gift_card(own.hold, has_gift_card.then_some(order));
+        self.release_cards_of_hold(own.hold, has_gift_card.then_some(order));
         if event != basket.first() {
             return success();
         }

@@ -29,8 +29,8 @@ impl Sale {
         match self.payment(order).filter(|it| it.transfer().is_some()).cloned() {
             None => self.reopen_basket_part(order, until_ms, changes)?,
             Some(payment) if payment.is_processing() => {
-                let card = payment.details.as_ref().and_then(|it| it.gift_card);
-                self.reserve_gift_card_again(payment.hold, order, card)?;
+                let cards = payment.details.as_ref().map(|it| it.gift_cards.as_slice());
+                self.reserve_gift_cards_again(payment.hold, order, cards.unwrap_or_default())?;
             }
             Some(payment) => self.await_again(&payment, bookings, until_ms, changes)?,
         }

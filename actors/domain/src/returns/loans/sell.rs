@@ -16,7 +16,7 @@ use crate::orders::purchase::{Purchases, SourceKind, SourceStatus};
 use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
-use crate::sale::parts::{Commitments, StoredValue};
+use crate::sale::parts::Commitments;
 
 /// The part of a multi-event basket's payment that pays for one order.
 pub(crate) struct BasketShare {
@@ -97,11 +97,11 @@ impl Sale {
         seats
     }
 
-    /// The gift card is listed first, because refunds draw on the last fund first.
+    /// Gift cards are listed first, because refunds draw on the last fund first.
     fn post_basket_part(&mut self, order: OrderId, paid: Vec<Fund>, hold: HoldId, reserved: i64) {
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let credit = price.saturating_sub(Fund::total(&paid)).min(reserved);
-        let mut funds = Vec::from_iter(self.spend_gift_card(hold, order, credit));
+        let mut funds = self.spend_gift_cards(hold, order, credit);
         funds.extend(paid);
         self.post_funded(order, funds, 0, Cause::Sale);
         self.apply_checkout(order);
@@ -157,12 +157,5 @@ impl Commitments<'_> {
         let payment = self.book.payment(order).filter(|it| !it.charges.is_empty());
         payment.is_some_and(|it| it.is_for_exchange() || self.basket(order).is_some())
             && self.book.orders.get(order).is_none()
-    }
-}
-
-impl StoredValue<'_> {
-    /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
-    fn gift_card_part(self, hold: HoldId, order: OrderId) -> i64 {
-        self.reserved_gift_card(hold, order).map_or(0, |(_, amount)| amount)
     }
 }

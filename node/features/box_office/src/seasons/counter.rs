@@ -113,7 +113,7 @@ impl BoxOfficeAdmin {
         key: IdempotencyKey,
         request: CounterOrder,
     ) -> Answer<()> {
-        if request.voucher.is_some() || !request.answers.is_empty() {
+        if request.voucher.is_some() || !request.further_gift_cards.is_empty() || !request.answers.is_empty() {
             let reason = "a season ticket takes no voucher or answers at the counter. Leave them out";
             return Err(Problem::bad_request(reason).into());
         }

@@ -47,6 +47,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         // No existing event is listed for these either.
         SafeDefaults | KeptStandingPlaces | LateSales | Presale | ImportMappings | FairRooms | UndoneCardDates
         | ProvisionalDates | AwaitedMailServer | VerifiedSignOn | TransfersOutlastDowntime | DailyQuotas
+        | SeveralGiftCards | GiftCardRecipients
         | SuspendedTickets | TicketsPerUse | OpeningNeedsPrices | HiddenGiftCodes | ProviderComparison | RestatedEdits
         | LostSeasonParts | SuppressedAddresses | RetriedWebhooks | AllLateRecipients | ReservedVouchers | RefundPayees
         | FinalClosings | BlockedReservations | MovedReservations | AbandonedTransfers | RepeatedGoodwill

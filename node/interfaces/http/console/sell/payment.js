@@ -2,7 +2,7 @@
 //
 // `cart.held` is the server's hold on the seats, with their price. `cart.turn` resolves when the cart's queued changes
 // are done. `settle` sends a sale or reservation, or repeats the *pending* one, whose outcome is unknown. Amounts are
-// in minor units, and `balance` is that of the entered voucher.
+// in minor units. `balance` is that of the voucher in the field, and `earlier` has the gift cards entered before it.
 
 import { send } from "../api.js";
 import { form, problemBox, submit } from "../ask.js";
@@ -16,6 +16,12 @@ import { METHODS } from "../till/widgets.js";
 import { cartAnswers } from "./answers.js";
 import { isPending, settle } from "./cart.js";
 import { askReservation } from "./reservations.js";
+
+/** The most gift cards that can pay for one order. */
+const CARDS_MAX = 5;
+
+/** @param {string} code */
+const folded = (code) => code.replace(/[^\p{L}\p{N}]/gu, "").toUpperCase();
 
 /**
  * @param {Page} page
@@ -35,6 +41,10 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
   const credit = h("div");
   const voucherProblem = h("div");
   let balance = 0;
+  /** @type {{ code: string, balance: number }[]} */
+  let earlier = [];
+  const earlierList = h("div");
+  const another = button(t("sell.voucher.another"), keepCard);
   let balanceRead = Promise.resolve();
   const method = select(
     { onchange: show },
@@ -62,7 +72,15 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
       ),
       Boolean(tariff.currency) &&
         page.may("staff") &&
-        h("details", {}, h("summary", {}, t("sell.voucher")), field(t("sell.voucher"), voucher), voucherProblem),
+        h(
+          "details",
+          {},
+          h("summary", {}, t("sell.voucher")),
+          earlierList,
+          field(t("sell.voucher"), voucher),
+          voucherProblem,
+          another,
+        ),
     ],
     [confirm, page.may("staff") && reserve],
     sell,
@@ -81,8 +99,9 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
   /** @type {number | undefined} */
   let shownTotal;
 
-  /** Returns what the voucher leaves to pay. */
-  const payable = () => (cart.held?.price ? Math.max(0, cart.held.price.total - balance) : undefined);
+  const allBalances = () => earlier.reduce((sum, card) => sum + card.balance, balance);
+  /** Returns what the voucher or the gift cards leave to pay. */
+  const payable = () => (cart.held?.price ? Math.max(0, cart.held.price.total - allBalances()) : undefined);
   const takesCash = () => !paid.hidden && !cashField.hidden;
   const received = () => (takesCash() && cash.value.trim() ? minorUnits(cash.value, tariff.decimals) : undefined);
 
@@ -95,6 +114,7 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
         if (!typed) return;
         const lookUp = (/** @type {string} */ code) => send("POST", `${page.path}/counter/voucher`, { code });
         const known = await knownReading(readingsOf(typed), async (code) => (await lookUp(code)).balance);
+        if (earlier.some(({ code }) => folded(code) === folded(known))) throw new Error(t("sell.voucher.twice"));
         const response = await lookUp(known);
         if (voucher.value.trim() === typed) [voucher.value, balance] = [known, response.balance];
         if (!response.balance) throw new Error(t("sell.voucher.bad"));
@@ -103,6 +123,34 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
         fill(voucherProblem, problemBox(error, readBalance));
       })
       .then(show);
+  }
+
+  /** Moves the card from the field to the list, to make room for the next one. */
+  async function keepCard() {
+    await balanceRead;
+    if (!balance) return;
+    earlier = [...earlier, { code: voucher.value.trim(), balance }];
+    [voucher.value, balance] = ["", 0];
+    show();
+    voucher.focus();
+  }
+
+  function showCards() {
+    another.hidden = !balance || !payable() || earlier.length + 1 >= CARDS_MAX;
+    fill(
+      earlierList,
+      earlier.map((card) =>
+        h(
+          "div",
+          {},
+          line(card.code, money(card.balance, tariff)),
+          button(t("sell.voucher.remove"), () => {
+            earlier = earlier.filter((other) => other !== card);
+            show();
+          }),
+        ),
+      ),
+    );
   }
 
   function applyCodes() {
@@ -139,7 +187,8 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
     if (tendered !== undefined && !(tendered >= (total ?? 0))) {
       throw new Error(t("sell.tendered.bad", { amount: money(total ?? 0, tariff) }));
     }
-    const spent = balance && held.price?.total ? voucher.value.trim() : undefined;
+    const entered = [...earlier.map(({ code }) => code), ...(balance ? [voucher.value.trim()] : [])];
+    const [spent, ...further_gift_cards] = held.price?.total ? entered : [];
     const payment_reference = cart.contents.complimentary
       ? "complimentary"
       : spent && !total
@@ -160,6 +209,7 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
           total,
           tendered,
           voucher: spent,
+          ...(further_gift_cards.length > 0 && { further_gift_cards }),
           ...buyer,
           ...answers.given(),
         },
@@ -197,6 +247,7 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
       method.value = "cash";
       voucher.value = "";
       balance = 0;
+      earlier = [];
       filledFor = reservation;
       fill(voucherProblem);
     }
@@ -204,6 +255,7 @@ export function payment(page, tariff, questions, cart, plan, ondone) {
     const price = held?.price;
     const total = payable() ?? NaN;
     fill(credit, price && total < price.total && line(t("sell.voucher"), money(total - price.total, price)));
+    showCards();
     paid.hidden = complimentary || total === 0;
     cashField.hidden = method.value !== "cash" || !tariff.currency;
     reserve.hidden = complimentary || reservation !== null;

@@ -20,6 +20,12 @@ const ATTEMPTS_MAX: u32 = 12;
 /// only the first.
 type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing, Option<String>);
 
+/// What a link or the cookie appends for each part. Release 0.4 ends before it.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Appendix {
+    further_cards: Vec<String>,
+}
+
 /// Identifies a hold, or the holds of a season ticket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct BasketId {
@@ -41,6 +47,7 @@ pub struct Basket {
     pub trip: Option<(String, String)>,
     /// The buying group that invited the buyer.
     pub group: String,
+    /// The code of a voucher, or of the first gift card.
     pub voucher: String,
     /// The ticket limit of the buyer's waiting-room pass.
     pub tickets_max: Option<u32>,
@@ -52,6 +59,8 @@ pub struct Basket {
     // The fields above are a released format, so `token` appends the rest to it.
     #[serde(skip)]
     pub answers: Answers,
+    #[serde(skip)]
+    pub further_cards: Vec<String>,
     #[serde(skip)]
     pub others: Vec<Basket>,
     /// Starts the names of this part's form fields. It is empty for the first part.
@@ -114,12 +123,37 @@ impl BasketId {
 
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
-        let Ok((mut first, others, answers, billing, opt_in)) = cx.unseal::<Sealed>(PURPOSE, token) else {
+        let sealed = cx.unseal::<(Sealed, Vec<Appendix>)>(PURPOSE, token);
+        let sealed = sealed.or_else(|_| cx.unseal::<Sealed>(PURPOSE, token).map(|it| (it, Vec::new())));
+        let Ok(((mut first, others, answers, billing, opt_in), appendices)) = sealed else {
             return cx.unseal(PURPOSE, token);
         };
         (first.details.billing, first.details.opt_in) = (billing, opt_in);
         let parts = [first].into_iter().chain(others).zip(answers);
-        Basket::join(parts.map(|(part, answers)| Basket { answers, ..part })).ok_or(Error::BadLink)
+        let mut appendices = appendices.into_iter();
+        let parts = parts.map(|(part, answers)| Basket { answers, ..part }.with(appendices.next().unwrap_or_default()));
+        Basket::join(parts).ok_or(Error::BadLink)
+    }
+
+    pub(super) fn appendix(&self) -> Appendix {
+        Appendix { further_cards: self.further_cards.clone() }
+    }
+
+    pub(super) fn with(mut self, appendix: Appendix) -> Basket {
+        self.further_cards = appendix.further_cards;
+        self
+    }
+
+    /// Returns the code of this part's voucher, or those of its gift cards.
+    pub(super) fn paying_codes(&self) -> Vec<String> {
+        let all = std::iter::once(&self.voucher).chain(&self.further_cards);
+        Vec::from_iter(all.filter(|code| !code.is_empty()).cloned())
+    }
+
+    pub(super) fn set_paying_codes(&mut self, codes: impl IntoIterator<Item = String>) {
+        let mut codes = codes.into_iter();
+        self.voucher = codes.next().unwrap_or_default();
+        self.further_cards = codes.collect();
     }
 
     /// Makes one basket of these parts, if there are any. They share the buyer's name, address and payment method.
@@ -168,7 +202,8 @@ impl Basket {
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
         let sealed = (self, &self.others, answers, &self.details.billing, &self.details.opt_in);
-        cx.seal_until(PURPOSE, &sealed, expires_at_ms)
+        let appendices = Vec::from_iter(self.parts().map(Basket::appendix));
+        cx.seal_until(PURPOSE, &(sealed, appendices), expires_at_ms)
     }
 
     pub fn path(&self, cx: &Context) -> String {

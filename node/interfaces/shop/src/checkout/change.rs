@@ -8,6 +8,7 @@ use super::basket::{Basket, Ticket};
 use super::state::{HeldBasket, voucher_quote};
 use super::{answers, limits, referral};
 use crate::prelude::*;
+use crate::voucher;
 
 const CODES_MAX: usize = 5;
 
@@ -40,13 +41,13 @@ async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> 
     let apply_changes = async {
         let is_referral = !code.is_empty() && referral::enter(cx, basket, code).await;
         if !code.is_empty() {
-            enter_code(cx, &mut wanted, code).await?;
+            enter_code(cx, &mut wanted, held, code).await?;
         }
         if by_post == was_by_post && release_seat(cx, basket, &wanted).await? {
             return Ok(true);
         }
         let Some(change) = request(cx, basket, &wanted, held, by_post) else {
-            return Ok(wanted.voucher != basket.voucher);
+            return Ok(wanted.paying_codes() != basket.paying_codes());
         };
         crate::members::attach(cx, &held.sale, basket.id.hold_id()).await?;
         match cx.call(change).await {
@@ -144,23 +145,48 @@ fn edited(cx: &Context, basket: &Basket) -> Basket {
     let removed = cx.value(&basket.field("remove_code"));
     basket.codes.retain(|code| code != removed);
     if cx.has(&basket.field("remove_voucher")) {
-        basket.voucher.clear();
+        let (removed, codes) = (cx.value(&basket.field("remove_voucher")), basket.paying_codes());
+        basket.set_paying_codes(codes.into_iter().filter(|code| code.trim() != removed));
     }
     basket
 }
 
-/// One field takes both vouchers and promo codes, because buyers do not tell them apart.
-async fn enter_code(cx: &Context, basket: &mut Basket, code: &str) -> Result<(), Error> {
+/// One field takes promo codes, vouchers and gift cards, because buyers do not tell them apart.
+async fn enter_code(cx: &Context, basket: &mut Basket, held: &HeldBasket, code: &str) -> Result<(), Error> {
     if let Some(quote) = voucher_quote(cx, basket, code).await? {
-        if let Some(card) = quote.gift_card.filter(|_| quote.voucher_balance == 0) {
-            return Err(cx.invalid(crate::voucher::obstacle(&card)));
-        }
-        basket.voucher = code.into();
+        add_paying_code(cx, basket, held, code, &quote)?;
     } else if basket.codes.len() >= CODES_MAX {
         return Err(Error::Invalid(cx.tf("checkout.too_many_codes", &[("n", &CODES_MAX)])));
     } else if !basket.codes.contains(&code.to_uppercase()) {
         basket.codes.push(code.into());
     }
+    Ok(())
+}
+
+/// Adds a voucher or a gift card to those that pay, and drops the codes that no longer can.
+pub(super) fn add_paying_code(
+    cx: &Context,
+    basket: &mut Basket,
+    held: &HeldBasket,
+    code: &str,
+    quote: &api::QuoteDealResponse,
+) -> Result<(), Error> {
+    let mut codes = basket.paying_codes();
+    codes.retain(|code| held.has_own_voucher() || held.gift_cards.iter().any(|it| it.code == *code));
+    let is_known = |card: &api::GiftCard| held.gift_cards.iter().any(|it| it.card.number == card.number);
+    match &quote.gift_card {
+        Some(card) if quote.voucher_balance == 0 => return Err(cx.invalid(voucher::obstacle(card))),
+        Some(card) if is_known(card) => return Ok(()),
+        None if codes.iter().any(|it| it.eq_ignore_ascii_case(code)) => return Ok(()),
+        card if !codes.is_empty() && (card.is_none() || held.has_own_voucher()) => {
+            return Err(cx.invalid("gift_card.voucher_alone"));
+        }
+        _ if held.gift_cards.len() >= voucher::CARDS_MAX => {
+            return Err(Error::Invalid(cx.tf("gift_card.too_many", &[("max", &voucher::CARDS_MAX)])));
+        }
+        _ => codes.push(code.into()),
+    }
+    basket.set_paying_codes(codes);
     Ok(())
 }
 

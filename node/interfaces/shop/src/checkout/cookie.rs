@@ -1,6 +1,6 @@
 //! The cookie that lists a browser's unpaid holds, so that they can be found without their links.
 
-use super::basket::{Basket, BasketId};
+use super::basket::{Appendix, Basket, BasketId};
 use crate::page::BASKET_COOKIE;
 use crate::prelude::*;
 use crate::questions::Answers;
@@ -18,10 +18,13 @@ pub fn read(cx: &Context) -> Vec<Basket> {
         return Vec::new();
     };
     type Sealed = (BasketId, Vec<(Basket, Answers, super::details::Billing, Option<String>)>);
-    if let Ok((_, parts)) = cx.unseal::<Sealed>(PURPOSE, token) {
+    let sealed = cx.unseal::<(Sealed, Vec<Appendix>)>(PURPOSE, token);
+    let sealed = sealed.or_else(|_| cx.unseal::<Sealed>(PURPOSE, token).map(|it| (it, Vec::new())));
+    if let Ok(((_, parts), appendices)) = sealed {
+        let mut appendices = appendices.into_iter();
         return Vec::from_iter(parts.into_iter().map(|(mut part, answers, billing, opt_in)| {
             (part.answers, part.details.billing, part.details.opt_in) = (answers, billing, opt_in);
-            part
+            part.with(appendices.next().unwrap_or_default())
         }));
     }
     // A cookie may have only the ID. `overview` rebuilds a part that has no browser.
@@ -67,9 +70,10 @@ pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
     let mut token = String::new();
     for cut in cuts {
         parts.iter_mut().for_each(cut);
+        let appendices = Vec::from_iter(parts.iter().map(Basket::appendix));
         let parts = parts.iter();
         let parts = Vec::from_iter(parts.map(|it| (it, &it.answers, &it.details.billing, &it.details.opt_in)));
-        token = cx.seal(PURPOSE, &(&latest, &parts));
+        token = cx.seal(PURPOSE, &(&latest, &parts, &appendices));
         if token.len() <= BYTES_MAX {
             break;
         }

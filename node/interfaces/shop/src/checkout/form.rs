@@ -256,15 +256,16 @@ impl Form<'_> {
                 }
             }
         };
-        let voucher = (!basket.voucher.is_empty()).then(|| match &held.gift_card {
-            Some((_, card)) => cx.tf("gift_card.applied", &[("amount", &held.money(cx, card.balance))]),
-            None => cx.t(if held.credit > 0 { "checkout.voucher" } else { "gift_card.unused" }).to_owned(),
-        });
+        let paying = basket.paying_codes();
+        let effect = |code: &str| match held.gift_cards.iter().find(|it| it.code == code) {
+            Some(paying) => cx.tf("gift_card.applied", &[("amount", &held.money(cx, paying.card.balance))]),
+            None => cx.t(if held.has_own_voucher() { "checkout.voucher" } else { "gift_card.unused" }).to_owned(),
+        };
         html! {
-            @if !basket.codes.is_empty() || voucher.is_some() {
+            @if !basket.codes.is_empty() || !paying.is_empty() {
                 ul.list.basket {
                     @for code in &basket.codes { (entry(code, &self.code_status(code), "remove_code")) }
-                    @if let Some(effect) = &voucher { (entry(&basket.voucher, effect, "remove_voucher")) }
+                    @for code in &paying { (entry(code, &effect(code), "remove_voucher")) }
                 }
             }
             @if !held.hold.referral.is_empty() {
@@ -501,6 +502,8 @@ impl Form<'_> {
                 button id="pay" class="button primary wide" name="do" value="pay" {
                     @if held.due() > 0 {
                         (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &held.money(cx, held.due()))]))
+                    } @else if held.parts().any(|it| !it.gift_cards.is_empty()) {
+                        (cx.t("gift_card.pay"))
                     } @else if held.parts().any(|it| it.credit > 0) {
                         (cx.t("checkout.pay_by_voucher"))
                     } @else {

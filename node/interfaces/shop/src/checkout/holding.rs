@@ -14,7 +14,7 @@ use crate::metrics::{Outcome, Step};
 use crate::plan::{plan, seats_of_runs};
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
-use crate::{buyer_key, members, offer};
+use crate::{buyer_key, members, offer, voucher};
 
 /// Stores the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
 pub(crate) const RENEWAL_COOKIE: &str = "renewal";
@@ -28,6 +28,8 @@ pub struct Selection {
     pub renewal_code: Bytes,
     pub lines: Vec<api::HoldLine>,
     pub codes: Vec<String>,
+    /// The code of a voucher or a gift card, if the buyer has typed that instead of a promo code.
+    pub voucher: String,
     pub trip: Option<api::Trip>,
     /// The total that the picker showed.
     pub total_max: Option<i64>,
@@ -35,6 +37,28 @@ pub struct Selection {
     pub group: String,
     /// The token of a basket to which the lines are added.
     pub basket: String,
+}
+
+impl Selection {
+    /// Returns whether `error` arose because the code is a voucher or a gift card, and then moves it to `voucher`.
+    pub(crate) async fn accept_voucher(&mut self, cx: &Context, error: &Error) -> Result<bool, Error> {
+        // Neither pays for a season ticket.
+        let code = self.codes.first().filter(|_| self.other_event_ids.is_empty()).cloned().unwrap_or_default();
+        let is_voucher = voucher::explains(cx, error, self.event_id, &code).await?;
+        if is_voucher {
+            self.voucher = self.codes.remove(0);
+        }
+        Ok(is_voucher)
+    }
+
+    /// Returns the idempotency key of a step. A second attempt with a voucher is another request, so its key differs.
+    fn key(&self, cx: &Context, step: &str) -> Bytes {
+        if self.voucher.is_empty() {
+            cx.idempotency_key(step)
+        } else {
+            cx.idempotency_key(&format!("{step} with voucher"))
+        }
+    }
 }
 
 pub enum Placed {
@@ -52,22 +76,17 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
     selection.codes.retain(|code| !code.is_empty());
     let codes = selection.codes.len();
     let placed = async move {
-        if !selection.basket.is_empty() {
-            return add(cx, selection).await;
+        if codes == 0 {
+            return place_once(cx, selection).await;
         }
-        let basket = Basket {
-            browser: cx.buyer(),
-            group: selection.group.chars().take(GROUP_CHARS_MAX).collect(),
-            ..Basket::default()
+        let error = match Box::pin(place_once(cx, selection.clone())).await {
+            Ok(path) => return Ok(path),
+            Err(error) => error,
         };
-        match create(cx, selection, basket).await? {
-            Placed::Elsewhere(path) => Ok(path),
-            Placed::Held(basket, note) => {
-                // A new basket has tickets only if the hold's response has listed them.
-                let is_current = !basket.tickets.is_empty();
-                Ok(save(cx, *basket, is_current).await? + note)
-            }
+        if !Box::pin(selection.accept_voucher(cx, &error)).await? {
+            return Err(error);
         }
+        Box::pin(place_once(cx, selection)).await
     };
     let placed = limits::limit_code_attempts(cx, codes, Box::pin(placed)).await;
     cx.metrics().count_step(Step::Basket, Outcome::from_result(&placed));
@@ -77,6 +96,26 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
         cx.request().price_rise.get_or_init(|| refusal.clone());
     }
     placed
+}
+
+async fn place_once(cx: &Context, selection: Selection) -> Result<String, Error> {
+    if !selection.basket.is_empty() {
+        return add(cx, selection).await;
+    }
+    let basket = Basket {
+        browser: cx.buyer(),
+        group: selection.group.chars().take(GROUP_CHARS_MAX).collect(),
+        voucher: selection.voucher.clone(),
+        ..Basket::default()
+    };
+    match create(cx, selection, basket).await? {
+        Placed::Elsewhere(path) => Ok(path),
+        Placed::Held(basket, note) => {
+            // A new basket has tickets only if the hold's response has listed them.
+            let is_current = !basket.tickets.is_empty();
+            Ok(save(cx, *basket, is_current).await? + note)
+        }
+    }
 }
 
 /// Runs a picker's handler. After a price rise it runs again, to show the same refusal beside the new prices.
@@ -124,7 +163,7 @@ pub async fn hold(cx: &Context, request: api::PlaceHoldRequest) -> Result<api::P
 
 /// Places a new hold, or changes the browser's existing one.
 pub async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> Result<Placed, Error> {
-    let (event_id, mut key) = (selection.event_id, cx.idempotency_key("hold"));
+    let (event_id, mut key) = (selection.event_id, selection.key(cx, "hold"));
     let latest = earlier::latest_hold(cx, event_id);
     for _ in 0..earlier::RESUBMISSIONS_MAX {
         // A browser's first choice of single tickets is the hot path, and skips this read.
@@ -320,7 +359,7 @@ async fn apply_pass(
 
 /// Adds the selection to its event's part of the basket that it names.
 async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
-    let whole = Basket::open(cx, &selection.basket)?;
+    let mut whole = Basket::open(cx, &selection.basket)?;
     let part = whole.split().into_iter().find(|it| it.id.event_id == selection.event_id);
     let part = part.filter(|it| !it.id.is_season() && selection.other_event_ids.is_empty());
     let mut basket = part.ok_or(Error::BadLink)?;
@@ -339,6 +378,15 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     }
     basket.update_from(&hold);
     let mut change = basket.change_request(cx, hold.by_post);
+    if !selection.voucher.is_empty() {
+        change.idempotency_key = selection.key(cx, "change");
+        Box::pin(add_voucher(cx, &mut basket, &selection.voucher)).await?;
+        whole.change_parts(|part| {
+            if part.id == basket.id {
+                part.set_paying_codes(basket.paying_codes());
+            }
+        });
+    }
     let sale = offer::load(cx, selection.event_id).await?;
     members::attach(cx, &sale, basket.id.hold_id()).await?;
     change.lines.extend(selection.lines);
@@ -352,6 +400,12 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
         Err(refusal) if !refusal.is("KEY_REUSED") => Err(refusal.into()),
         _ => finish(cx, whole).await,
     }
+}
+
+async fn add_voucher(cx: &Context, part: &mut Basket, code: &str) -> Result<(), Error> {
+    let held = state::HeldBasket::read_part(cx, part).await?;
+    let quote = voucher::quote(cx, part.id.event_id, &part.id.hold, code).await?;
+    super::change::add_paying_code(cx, part, &held, code, &quote)
 }
 
 /// Updates the basket from its holds, joins it with the browser's others, and returns the checkout's path.

@@ -196,7 +196,7 @@ async fn send(
         Ok(cx.call(request).await?.payment)
     } else if held.credit > 0 {
         // A purchase that a voucher covers in whole or in part.
-        voucher::pay(cx, request, &basket.voucher, held.due()).await
+        voucher::pay(cx, request, &basket.voucher, &basket.further_cards, held.due()).await
     } else if !basket.id.is_season() {
         // Ordinary tickets for one event.
         Ok(cx.call(request).await?.payment)
@@ -229,11 +229,18 @@ fn basket_request(
     held: &HeldBasket,
     first: api::StartPaymentRequest,
 ) -> api::StartBasketPaymentRequest {
-    let part_request = |payment, held: &HeldBasket| api::BasketPart {
-        payment: Some(payment),
-        total: held.price.total,
-        gift_card: held.gift_card.clone().map(|(code, _)| code).unwrap_or_default(),
-        gift_card_amount: held.credit,
+    let part_request = |payment, held: &HeldBasket| {
+        let mut cards = held.gift_cards.iter().filter(|it| it.amount > 0);
+        let gift_card = cards.next().map(|it| it.code.clone()).unwrap_or_default();
+        let further = Vec::from_iter(cards.map(|it| api::GiftCardShare { code: it.code.clone(), amount: it.amount }));
+        api::BasketPart {
+            payment: Some(payment),
+            total: held.price.total,
+            gift_card,
+            // A repeated request names no cards, and gives their whole part here.
+            gift_card_amount: held.credit - further.iter().map(|it| it.amount).sum::<i64>(),
+            further_gift_cards: further,
+        }
     };
     let mut parts = Vec::new();
     for (part, held) in basket.others.iter().zip(&held.others) {

@@ -29,6 +29,13 @@ pub enum State {
     },
 }
 
+pub struct PayingCard {
+    pub code: String,
+    pub card: api::GiftCard,
+    /// What it pays for this part, which is 0 if the earlier cards suffice.
+    pub amount: i64,
+}
+
 /// A basket's live reservation, with the data that the checkout shows. A season ticket has one hold in each of its
 /// events.
 pub struct HeldBasket {
@@ -38,10 +45,10 @@ pub struct HeldBasket {
     pub price: api::Price,
     /// The total in each event.
     pub totals: Vec<i64>,
-    /// The amount that the buyer's voucher covers.
+    /// The amount that the buyer's voucher or gift cards cover.
     pub credit: i64,
-    /// The code and the state of that voucher, if it is a gift card and no payment is open.
-    pub gift_card: Option<(String, api::GiftCard)>,
+    /// The gift cards that can pay. It is empty while a payment is open.
+    pub gift_cards: Vec<PayingCard>,
     pub sale: Arc<Sale>,
     /// The event with the time of the held day, slot or departure.
     pub dated_event: api::Event,
@@ -69,30 +76,33 @@ impl HeldBasket {
         Ok(held)
     }
 
-    /// Lets a gift card pay for the parts that have no voucher of their own too, as far as its balance goes.
+    /// Lets the gift cards pay for all parts that have no voucher of their own, as far as their balances go.
     async fn share_gift_cards(&mut self, cx: &Context, basket: &Basket) -> Result<(), Error> {
-        // The part with the code may get nothing, because an earlier attempt has reserved the card for the others.
-        let entered =
-            basket.parts().zip(self.parts()).find(|(part, held)| !part.voucher.is_empty() && !held.has_own_voucher());
-        let Some(code) = entered.map(|(part, _)| part.voucher.clone()) else {
+        // The part with a code may get nothing, because an earlier attempt has reserved the card for the others.
+        let mut codes = Vec::new();
+        for (part, held) in basket.parts().zip(self.parts()) {
+            if !held.has_own_voucher() {
+                codes.extend(part.paying_codes());
+            }
+        }
+        codes.truncate(voucher::CARDS_MAX);
+        if codes.is_empty() {
             return Ok(());
-        };
+        }
         let (mut others, mut unreserved) = (std::mem::take(&mut self.others), BTreeMap::new());
         let parts = Vec::from_iter(basket.parts().zip(std::iter::once(&mut *self).chain(&mut others)));
         for (part, held) in parts {
-            if held.credit == 0 {
-                (_, held.gift_card) = apply_voucher(cx, part, &code).await?;
+            if held.has_own_voucher() {
+                continue;
             }
-            if let Some((_, card)) = &held.gift_card {
+            (_, held.gift_cards) = apply_codes(cx, part, &codes, held.price.total).await?;
+            held.credit = 0;
+            for PayingCard { card, amount, .. } in &mut held.gift_cards {
                 // A part can use its own reservation, and what earlier parts have left of the unreserved balance.
                 let left = unreserved.entry(card.number).or_insert(card.balance - card.reserved);
-                let available = (*left + card.reserved_for_hold).max(0);
-                held.credit = if available < held.price.total {
-                    available - available % card.step.max(1)
-                } else {
-                    held.price.total
-                };
-                *left -= (held.credit - card.reserved_for_hold).max(0);
+                *amount = voucher::share(card, *left + card.reserved_for_hold, held.price.total - held.credit);
+                held.credit += *amount;
+                *left -= (*amount - card.reserved_for_hold).max(0);
             }
         }
         self.others = others;
@@ -116,10 +126,10 @@ impl HeldBasket {
         // Once a payment has started, the voucher's credit is the part of the price that is not due.
         let parts = hold.basket.as_ref().map_or(&[][..], |it| &it.parts);
         let due_in_basket = parts.iter().find(|it| it.event_id == id.event_id).map(|it| it.total);
-        let (credit, gift_card) = match due_in_basket.or(hold.open_payment.as_ref().map(|it| it.amount)) {
-            Some(due) => ((price.total - due).max(0), None),
-            None if basket.voucher.is_empty() => (0, None),
-            None => apply_voucher(cx, basket, &basket.voucher).await?,
+        let (credit, gift_cards) = match due_in_basket.or(hold.open_payment.as_ref().map(|it| it.amount)) {
+            Some(due) => ((price.total - due).max(0), Vec::new()),
+            None if basket.voucher.is_empty() => (0, Vec::new()),
+            None => Box::pin(apply_codes(cx, basket, &basket.paying_codes(), price.total)).await?,
         };
         let sale = offer::load(cx, id.event_id).await?;
         let sale = Box::pin(crate::members::on_sale(cx, sale, id.hold_id())).await?;
@@ -141,7 +151,7 @@ impl HeldBasket {
             price,
             totals,
             credit,
-            gift_card,
+            gift_cards,
             sale,
             trip,
             plan,
@@ -200,7 +210,7 @@ impl HeldBasket {
 
     /// Returns whether a voucher pays that is valid only in this event.
     pub(crate) fn has_own_voucher(&self) -> bool {
-        self.credit > 0 && self.gift_card.is_none() && self.hold.basket.is_none()
+        self.credit > 0 && self.gift_cards.is_empty() && self.hold.basket.is_none()
     }
 
     pub fn due(&self) -> i64 {
@@ -276,15 +286,28 @@ pub(crate) fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]
     }
 }
 
-/// Returns the `credit` and the `gift_card` of a hold with this code.
-async fn apply_voucher(
+/// Returns the `credit` and the `gift_cards` of a hold with these codes and this total.
+async fn apply_codes(
     cx: &Context,
     basket: &Basket,
-    code: &str,
-) -> Result<(i64, Option<(String, api::GiftCard)>), Error> {
-    let quote = voucher_quote(cx, basket, code).await?.unwrap_or_default();
-    let card = quote.gift_card.filter(|_| quote.voucher_balance > 0);
-    Ok((quote.credit, card.map(|card| (code.to_owned(), card))))
+    codes: &[String],
+    total: i64,
+) -> Result<(i64, Vec<PayingCard>), Error> {
+    let (mut credit, mut cards) = (0, Vec::<PayingCard>::new());
+    for code in codes {
+        let quote = voucher_quote(cx, basket, code).await?.unwrap_or_default();
+        match quote.gift_card {
+            Some(card) if quote.voucher_balance > 0 && cards.iter().all(|it| it.card.number != card.number) => {
+                let amount = voucher::share(&card, quote.voucher_balance, total - credit);
+                credit += amount;
+                cards.push(PayingCard { code: code.clone(), card, amount });
+            }
+            // The event's own voucher pays alone.
+            None if codes.len() == 1 => credit = quote.credit,
+            _ => {}
+        }
+    }
+    Ok((credit, cards))
 }
 
 /// Returns what a voucher would pay, or `None` if the code is neither a usable voucher nor a gift card.

@@ -202,7 +202,8 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
                 (row(cx.name(&sale.event, &fee.name), fee.amount))
             }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
-            @if held.credit > 0 { (row(cx.t(if held.gift_card.is_some() { "gift_card.name" } else { "checkout.voucher" }), -held.credit)) }
+            @for card in held.gift_cards.iter().filter(|it| it.amount > 0) { (row(cx.t("gift_card.name"), -card.amount)) }
+            @if held.credit > 0 && held.gift_cards.is_empty() { (row(cx.t(if held.hold.open_payment.is_some() || held.hold.basket.is_some() { "gift_card.or_voucher" } else { "checkout.voucher" }), -held.credit)) }
             (total)
         }
         @if price.tax > added_tax {

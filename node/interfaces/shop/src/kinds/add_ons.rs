@@ -21,7 +21,7 @@ pub async fn page(cx: Context) -> Reply {
     let sale = crate::checkout::on_sale(&cx, sale).await?;
     let inventory = visit::inventory(&cx, &sale, None).await?;
     let mut picker = PickerRequest {
-        is_referred: false,
+        code_kind: visit::CodeKind::Promo,
         cx: cx.clone(),
         is_open: sale.event.phase() == api::EventPhase::Open && !sale.event.cancelled,
         sale,

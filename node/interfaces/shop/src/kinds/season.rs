@@ -127,7 +127,7 @@ fn party_form(picker: &PickerRequest) -> Markup {
             @if picker.sale.offer.categories.iter().any(|category| category.has_accessible) {
                 (ui::checkbox(cx, "wheelchair", cx.t("kinds.wheelchair")))
             }
-            (picker.code_field(false))
+            (picker.season_code_field())
             button.button.no-js-only { (cx.t("kinds.show_seats")) }
             @if picker.plan.is_some() { p { button.button name="view" value="map" { (cx.t("kinds.season_map")) } } }
         }

@@ -17,8 +17,17 @@ pub struct PickerRequest {
     pub plan: Option<Arc<Plan>>,
     pub tickets_max: u32,
     pub is_open: bool,
-    /// Whether the typed code is only a referral code, which prices must ignore.
-    pub is_referred: bool,
+    pub code_kind: CodeKind,
+}
+
+/// What the typed code is. Prices depend only on a promo code.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum CodeKind {
+    /// Any code is taken for one until the engine refuses it.
+    Promo,
+    Referral,
+    /// A voucher or a gift card, which the basket takes over.
+    Payment,
 }
 
 pub struct Problem {
@@ -48,7 +57,7 @@ impl PickerRequest {
         let plan = if sale.offer.has_seats { crate::plan::plan(cx, event_id).await.ok() } else { None };
         Ok(Ok(PickerRequest {
             cx: cx.clone(),
-            is_referred: false,
+            code_kind: CodeKind::Promo,
             is_open: is_open && !sale.event.cancelled,
             sale,
             plan,
@@ -95,24 +104,37 @@ impl PickerRequest {
 
     pub fn codes(&self) -> Vec<String> {
         let code = self.cx.value("code");
-        Vec::from_iter((!code.is_empty() && !self.is_referred).then(|| code.to_owned()))
+        Vec::from_iter((!code.is_empty() && self.code_kind == CodeKind::Promo).then(|| code.to_owned()))
     }
 
-    /// Returns whether a quote failed only because the typed code is a referral code, and then leaves it out of quotes.
-    pub(crate) async fn accept_referral(&mut self, error: &Error) -> bool {
-        self.is_referred = matches!(error, Error::Refused(it) if it.is("UNKNOWN_CODE"))
-            && has_referral_code(&self.cx, self.event_id()).await;
-        self.is_referred
+    /// Returns whether a quote failed only because the typed code is of another kind, and then leaves it out of quotes.
+    pub(crate) async fn accept_other_code(&mut self, error: &Error) -> Result<bool, Error> {
+        let (cx, event_id) = (&self.cx, self.event_id());
+        if matches!(error, Error::Refused(it) if it.is("UNKNOWN_CODE")) && has_referral_code(cx, event_id).await {
+            self.code_kind = CodeKind::Referral;
+        } else if crate::voucher::explains(cx, error, event_id, cx.value("code")).await? {
+            self.code_kind = CodeKind::Payment;
+        }
+        Ok(self.code_kind != CodeKind::Promo)
     }
 
     pub(crate) fn code_field(&self, is_expanded: bool) -> Markup {
+        self.labelled_code_field(self.cx.t("gift_card.have_code"), self.cx.t("gift_card.any_code"), is_expanded)
+    }
+
+    /// No gift card pays for a season ticket.
+    pub(crate) fn season_code_field(&self) -> Markup {
+        self.labelled_code_field(self.cx.t("kinds.has_code"), self.cx.t("kinds.code"), false)
+    }
+
+    fn labelled_code_field(&self, question: &str, label: &str, is_expanded: bool) -> Markup {
         let (cx, has_code) = (&self.cx, !self.cx.value("code").is_empty());
         html! {
             @if self.sale.offer.takes_codes || has_code {
                 details open[is_expanded || has_code] {
-                    summary { (cx.t("kinds.has_code")) }
+                    summary { (question) }
                     div.promo {
-                        (Field::new(cx, "code", cx.t("kinds.code")).autocomplete("off").max(64))
+                        (Field::new(cx, "code", label).autocomplete("off").max(64))
                         button.button name="apply" value="1" { (cx.t("kinds.apply")) }
                     }
                 }
@@ -137,6 +159,7 @@ impl PickerRequest {
         Selection {
             event_id: self.event_id(),
             codes: self.codes(),
+            voucher: if self.code_kind == CodeKind::Payment { self.cx.value("code") } else { "" }.to_owned(),
             total_max: total_max.map(|total| total.max(accepted)),
             group: self.cx.value("group").to_owned(),
             basket: self.cx.value("basket").to_owned(),

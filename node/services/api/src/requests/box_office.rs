@@ -75,6 +75,9 @@ pub struct CounterOrder {
     pub total: Option<i64>,
     /// The code of a voucher that pays as much as it can. `total` is then required, and is the rest.
     pub voucher: Option<String>,
+    /// Up to 4 more gift cards, if `voucher` is one. Each pays what the earlier ones have left.
+    #[serde(default)]
+    pub further_gift_cards: Vec<String>,
     /// The cash that the buyer handed over, in minor units. The receipt shows it with the change.
     pub tendered: Option<i64>,
     /// Answers to the event's questions. The API does not insist on the required ones.

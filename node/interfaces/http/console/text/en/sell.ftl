@@ -47,4 +47,7 @@ console-sell-tendered = Cash received
 console-sell-tendered-bad = Enter the cash as an amount of at least { $amount }, or leave it empty.
 console-sell-types = Type of all tickets
 console-sell-voucher = Gift voucher or card
+console-sell-voucher-another = Add another gift card
 console-sell-voucher-bad = This voucher is used up, reserved or blocked, or is not valid for this performance. Correct or remove its code.
+console-sell-voucher-remove = Remove this card
+console-sell-voucher-twice = This gift card is already in the list. Remove its code from the field.

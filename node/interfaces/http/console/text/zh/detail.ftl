@@ -444,6 +444,7 @@ console-detail-sell-free_gift_card = 只有具备退款权限的人员才能赠�
 console-detail-sell-group = 售票处的拼团票须至少 { $needed } 人一起购买。请增加票数或选择其他票种
 console-detail-sell-group_online = 升级完成前，售票处无法出售拼团票。请选择其他票种
 console-detail-sell-outside = 只有场馆自己的售票处可以出售预留座位、发放赠票和办理预订。请改为出售可售座位
+console-detail-sell-several_cards = 每个订单可使用一张礼品券，或最多 { $max } 张本主办方的礼品卡。请核对卡号或移除一张
 console-detail-sell-phone = 电话号码无效，请按 +86 138 0013 8000 的格式输入（{ $why }）
 console-detail-sell-until = 取票截止时间必须晚于现在，且不晚于 { $time }
 console-detail-series-seat = 该场次的座位图中没有座位 { $seat }，或有多个同名座位。请在该场次的座位图上选择座位

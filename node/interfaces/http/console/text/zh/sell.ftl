@@ -35,4 +35,7 @@ console-sell-tendered = 实收现金
 console-sell-tendered-bad = 请输入不少于 { $amount } 的现金金额，或留空。
 console-sell-types = 全部门票的票种
 console-sell-voucher = 礼品券或礼品卡
+console-sell-voucher-another = 再添加一张礼品卡
 console-sell-voucher-bad = 该礼品券已用完、已预留、已冻结或不适用于本场次。请更正或删除券码。
+console-sell-voucher-remove = 移除此卡
+console-sell-voucher-twice = 该礼品卡已在列表中。请从输入框中删除其卡号。

@@ -20,6 +20,8 @@ struct Theatre {
     card: u128,
 }
 
+const SECOND: u128 = 7;
+
 fn organiser() -> SaleId {
     SaleId::of_organiser("Opera")
 }
@@ -77,7 +79,10 @@ impl Theatre {
     fn spend(&mut self, event: SaleId, amount_max: i64) -> Result<(), Rejection> {
         let _exists = self.send(event, hold(event.0.into(), 0));
         let (hold, order, card) = (HoldId(event.0.into()), OrderId(event.0.into()), self.card);
-        self.send(event, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max })?;
+        self.send(
+            event,
+            Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max, further: Vec::new() },
+        )?;
         let payer = Payer::Provider { provider: charge().provider };
         let ask = MakeDeal { order, hold, buyer: BuyerId(0), deal: Deal::Voucher { key: card }, payer };
         self.send(event, Service::MakeDeal { params: ask })
@@ -108,8 +113,38 @@ impl Theatre {
         resolve_sales(&mut self.sales, 0, epoch).unwrap();
     }
 
+    /// Adds a second card, which is worth 15.
+    fn with_two_cards() -> Theatre {
+        let mut theatre = Theatre::with_card();
+        let transfer = onsale_domain::payments::slow::Transfer::VoucherSold { key: SECOND, provider: None };
+        theatre.send(SaleId(3), Service::RecordTransfer { reference: "voucher".into(), transfer, amount: 15 }).unwrap();
+        let issue = Issue::Convert { vouchers: vec![SECOND] };
+        theatre.send(SaleId(3), Service::IssueGiftCards { organiser: organiser(), secret: [3; 32], issue }).unwrap();
+        theatre
+    }
+
+    /// Starts the order of event 2, for which the first card pays 10, and the second this much.
+    fn spend_both(&mut self, second: i64) -> Result<(), Rejection> {
+        let _exists = self.send(SaleId(2), hold(2, 0));
+        let (hold, order, card, organiser) = (HoldId(2), OrderId(2), self.card, organiser());
+        // A card that is named twice pays once.
+        let further = vec![(card, 10), (SECOND, second)];
+        self.send(SaleId(2), Service::ReserveGiftCard { hold, order, organiser, card, amount_max: 10, further })?;
+        let payer = Payer::Provider { provider: charge().provider };
+        let ask = MakeDeal { order, hold, buyer: BuyerId(0), deal: Deal::Voucher { key: card }, payer };
+        self.send(SaleId(2), Service::MakeDeal { params: ask })
+    }
+
+    fn both_available(&self) -> [i64; 2] {
+        [self.card, SECOND].map(|card| self.available_on(card))
+    }
+
     fn available(&self) -> i64 {
-        let query = FindCards { is_test: false, keys: vec![self.card] };
+        self.available_on(self.card)
+    }
+
+    fn available_on(&self, card: u128) -> i64 {
+        let query = FindCards { is_test: false, keys: vec![card] };
         let cards = query.run(self.sales[&organiser()].organiser().unwrap());
         cards[0].as_ref().map_or(0, |it| it.available())
     }
@@ -135,7 +170,17 @@ fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
         theatre.send(SaleId(2), hold(2, 0)).unwrap();
         let (hold, order, card) = (HoldId(2), OrderId(2), theatre.card);
         theatre
-            .send(SaleId(2), Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 25 })
+            .send(
+                SaleId(2),
+                Service::ReserveGiftCard {
+                    hold,
+                    order,
+                    organiser: organiser(),
+                    card,
+                    amount_max: 25,
+                    further: Vec::new(),
+                },
+            )
             .unwrap();
         let provider = ShortString::new(onsale_core::orders::Payment::BANK_TRANSFER).unwrap();
         let (deal, payer) = (Deal::Voucher { key: card }, Payer::Provider { provider });
@@ -156,6 +201,53 @@ fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
         assert_eq!(paid(&theatre.sales), if is_spent { [1, 3] } else { [1, 2] });
         assert_eq!(theatre.available(), if is_spent { 20 } else { 25 });
     }
+}
+
+#[test]
+fn two_cards_pay_together_and_each_gets_back_only_its_part() {
+    let mut theatre = Theatre::with_two_cards();
+    assert_eq!(theatre.spend_both(16), Err(Rejection::UnknownVoucher));
+    assert_eq!(theatre.both_available(), [50, 15]);
+    theatre.spend_both(15).unwrap();
+    assert_eq!(theatre.both_available(), [40, 0]);
+    theatre.pay(SaleId(2), 5);
+    assert_eq!((paid(&theatre.sales), theatre.liability()), (vec![1, 2], 40));
+
+    // The provider gets its 5 first, and then the last card its 15.
+    let goodwill = Service::RefundAmount { order: OrderId(2), amount: 22, refuses_repeat: false };
+    theatre.send(SaleId(2), goodwill).unwrap();
+    assert_eq!(theatre.both_available(), [42, 15]);
+    theatre.refund(SaleId(2)).unwrap();
+    assert_eq!((theatre.both_available(), theatre.liability()), ([50, 15], 65));
+}
+
+#[test]
+fn order_fails_if_one_of_its_cards_is_blocked_before_the_rest_is_paid() {
+    let mut theatre = Theatre::with_two_cards();
+    theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
+    theatre.spend_both(15).unwrap();
+    theatre.send(organiser(), Service::BlockGiftCard { is_test: false, number: 2, is_blocked: true }).unwrap();
+    theatre.pay(SaleId(2), 5);
+    assert_eq!((paid(&theatre.sales), theatre.liability()), (vec![1], 65));
+    advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
+    theatre.send(SaleId(2), Command::ExpireHolds).unwrap();
+    assert_eq!(theatre.both_available(), [50, 15]);
+}
+
+#[test]
+fn reinstated_checkout_gets_all_of_its_cards_back() {
+    let mut theatre = Theatre::with_two_cards();
+    let (base, mut last) = (pack(&theatre.sales), theatre.clone());
+    last.spend_both(15).unwrap();
+    theatre.sales.insert(organiser(), last.sales[&organiser()].clone());
+    resolve_sales(&mut theatre.sales, 0, NOW_MS).unwrap();
+    assert_eq!(theatre.both_available(), [50, 15]);
+    reinstate(&mut theatre.sales, &base, &pack(&last.sales), &[1, 2, 3, 1, 2, 3]);
+    for event in 1..=3 {
+        theatre.send(SaleId(event), Service::Resolve { epoch: 2 * NOW_MS, since_ms: 0 }).unwrap();
+    }
+    theatre.pay(SaleId(2), 5);
+    assert_eq!((theatre.both_available(), theatre.liability()), ([40, 0], 40));
 }
 
 #[test]
@@ -276,7 +368,8 @@ fn blocked_card_pays_for_no_open_order_and_keeps_its_refund() {
     theatre.pay(SaleId(3), 20);
     assert_eq!((paid(&theatre.sales), theatre.sales[&SaleId(3)].payment_counts().owing), (vec![1, 2], 1));
     let (hold, order, card) = (HoldId(3), OrderId(4), theatre.card);
-    let reserve = Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 10 };
+    let reserve =
+        Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 10, further: Vec::new() };
     assert_eq!(theatre.send(SaleId(3), reserve), Err(Rejection::UnknownVoucher));
     let void = Service::VoidTickets { order: OrderId(1), places: Vec::new() };
     assert_eq!(theatre.send(SaleId(1), void), Err(Rejection::GiftCardSpent));
@@ -332,6 +425,7 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
         organiser: organiser(),
         card: theatre.card,
         amount_max: 30,
+        further: Vec::new(),
     };
     let event = theatre.sales.get_mut(&SaleId(3)).unwrap();
     apply(event, PartnerId(0), reserve.into());
