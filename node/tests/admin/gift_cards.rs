@@ -77,6 +77,11 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     assert_eq!(spend(node, &second, lost, 1_000), None);
     let partly = spend(node, &second, code, 1_000).unwrap();
     assert_eq!(refund(order, "refund")["reason"], "GIFT_CARD_SPENT");
+    let quote = |terms: &str| {
+        node.call("POST", &format!("{order}/counter-refund/quote"), &json!({ "terms": terms }).to_string())
+    };
+    await_balance(node, code, 0);
+    assert_eq!(quote("void").problem_reason(), "GIFT_CARD_SPENT");
     let moved = node.call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string()).json();
     assert!(moved["detail"].as_str().unwrap().contains("gift cards"), "{moved}");
 
@@ -87,6 +92,35 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     refund(order, "refund");
     await_balance(node, code, 0);
     assert_eq!(node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"], 1_000);
+}
+
+#[test]
+fn two_cards_pay_for_one_order_and_its_receipt_shows_their_part() {
+    let node = &TestNode::start();
+    let (first, second, show) = (add_card(node), add_card(node), add_show(node, OPERA, "EUR"));
+    let hold = node.post(&format!("{show}/counter/holds"), r#"{"lines": [{"quantity": 4}]}"#);
+    let sell = |further: &[&str]| {
+        let order = json!({
+            "hold_id": hold["hold_id"], "payment_reference": "cash", "total": 2_000,
+            "voucher": first.code, "further_gift_cards": further,
+        });
+        node.call("POST", &format!("{show}/counter/orders"), &order.to_string())
+    };
+    assert_eq!(sell(&["NOSUCHCODE12345"]).status, 400);
+    assert_eq!(sell(&[first.code.as_str()]).status, 409);
+    let order = format!("{show}/orders/{}", sell(&[second.code.as_str()]).json()["order_id"].as_str().unwrap());
+
+    // Two tickets cost 60: the cash comes back first, and then the second card's money.
+    node.post(&format!("{order}/refund"), r#"{"reason": "ill", "places": [3, 4]}"#);
+    await_balance(node, &second.code, 4_000);
+    await_balance(node, &first.code, 0);
+    for view in [node.get(&order), node.get(&format!("{order}/receipt"))] {
+        assert_eq!(view["paid_by_gift_cards"], 10_000);
+        assert_eq!(view["refunded_to_gift_cards"], 4_000);
+    }
+    node.post(&format!("{order}/refund"), r#"{"reason": "ill"}"#);
+    await_balance(node, &first.code, 5_000);
+    await_balance(node, &second.code, 5_000);
 }
 
 #[test]

@@ -90,11 +90,11 @@ test("a gift card is bought online, and pays in parts for other events", async (
   const transfers = `/v1/events/${first}/bank-transfers`;
   const [{ order_id }] = (await node.call("GET", transfers)).transfers;
   await node.call("POST", `${transfers}/${order_id}/receipts`, {});
-  await cluster.email(EMAIL, /Paid by voucher/);
+  await cluster.email(EMAIL, /Paid by gift card/);
   await node.call("POST", `/v1/events/${first}/orders/${order_id}/refund`, {
     reason: "ill",
   });
-  await cluster.email(EMAIL, /credited to your voucher/);
+  await cluster.email(EMAIL, /credited to your gift card/);
   await other.locator("#apply").click();
   await order(other, "Pay with gift card");
   await other.locator(".ticket .qr").first().waitFor();

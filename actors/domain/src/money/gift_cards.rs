@@ -118,6 +118,13 @@ pub struct Report {
     is_complete: bool,
 }
 
+/// What gift cards have paid for an order, and what its refunds have put on cards.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CardAmounts {
+    pub paid: i64,
+    pub refunded: i64,
+}
+
 /// A message from the organiser about one entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reply {
@@ -236,6 +243,19 @@ impl Sale {
             .gift_entries_of(self.order_book().first_order(order))
             .iter()
             .any(|(_, it)| it.kind != EntryKind::Sale)
+    }
+
+    /// An order from an exchange is paid with the old tickets, but may be refunded to the cards that paid for those.
+    pub fn gift_card_amounts(&self, order: OrderId) -> CardAmounts {
+        if self.gift_cards().is_none() || !self.uses_gift_card(order) {
+            return CardAmounts::default();
+        }
+        let entries = self.stored_value().gift_entries_of(order);
+        let payments = entries.iter().filter(|(_, it)| it.kind == EntryKind::Payment);
+        CardAmounts {
+            paid: sum(payments.map(|(_, it)| it.debited)),
+            refunded: sum(self.reversals(order).iter().map(|it| it.to_voucher)),
+        }
     }
 
     #[inline]

@@ -82,6 +82,7 @@ fn build_receipt(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderRe
         is_credit: true,
     });
     let payments = credit.into_iter().chain(payments).chain(refunded_elsewhere(sale, order));
+    let cards = sale.gift_card_amounts(order);
     Some(OrderReceipt {
         number,
         placed_at: time_text(placed_at_ms),
@@ -92,6 +93,8 @@ fn build_receipt(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderRe
         taxes: taxes.collect(),
         total: amounts.total(),
         payments: payments.filter(|payment| payment.amount != 0).collect(),
+        paid_by_gift_cards: cards.paid,
+        refunded_to_gift_cards: cards.refunded,
         refund_owed: sale.debt(Creditor::Buyer { order }),
         ..OrderReceipt::default()
     })

@@ -454,6 +454,7 @@ console-detail-refund-changed = the amount has changed since it was quoted. Chec
 console-detail-refund-exchange = the event policy allows no exchange of these tickets now. A manager can override it
 console-detail-refund-many = at most { $most } tickets can move to another date at once. Select fewer
 console-detail-refund-policy = the event policy allows no refund of these tickets now. A manager can override it
+console-detail-refund-gift_card = a gift card cannot be exchanged, and only a manager can refund it, in full and while it is unused
 console-detail-refund-repeated = this order has already got a refund of the same amount within the last 24 hours. If another one is meant, confirm it (`repeat`, `--repeat`)
 console-detail-refund-season = one performance of a season ticket can be refunded or exchanged only with a manager's override
 console-detail-refund-undone = the old tickets changed during the exchange, so it was undone. Open the order again

@@ -140,6 +140,7 @@ pub enum RefundMethod {
     AfterDispute,
     /// The counter or the shop that collected the money pays it.
     Seller,
+    GiftCard,
     Voucher,
     /// It is on a voucher that cannot be spent, because its event is cancelled.
     VoucherPayout,

@@ -153,7 +153,10 @@ impl EncryptedDetails {
         let renewal = sale.renewal_invitation(id, actions_at_ms.unwrap_or(sale.now_ms()));
         let renewal_code =
             renewal.map(|it| it.period.code_after(id, sale.email_changes(id))).map(|code| code.to_be_bytes().to_vec());
+        let cards = sale.gift_card_amounts(id);
         let details = pb::GetOrderDetailsResponse {
+            paid_by_gift_cards: cards.paid,
+            refunded_to_gift_cards: cards.refunded,
             order: Some(orders::order_message(order, Vec::new(), orders::extras(sale, id))),
             payment: sale.payment(id).and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),
             contact_entry: entry_id(after_sale.contact),

@@ -130,7 +130,7 @@ impl Writer<'_> {
             }
             Occasion::Reversal(ref reversal, status) => {
                 // A gift card stays usable when the event is cancelled.
-                let status = if self.facts.refunds_to_gift_card { EventStatus::default() } else { status };
+                let status = if self.facts.uses_gift_card { EventStatus::default() } else { status };
                 let mut about = reversals::notice(reversal, &|amount| self.amount(amount), status);
                 // The sale records a bank transfer as a provider's payment, but the buyer needs its real name.
                 if self.facts.is_bank_transfer
@@ -138,6 +138,12 @@ impl Writer<'_> {
                     && let Some((method, _)) = refunds.iter_mut().find(|(method, _)| *method == RefundMethod::Provider)
                 {
                     *method = RefundMethod::BankTransfer;
+                }
+                if self.facts.uses_gift_card
+                    && let NoticeKind::Reversal { refunds, .. } = &mut about
+                    && let Some((method, _)) = refunds.iter_mut().find(|(method, _)| *method == RefundMethod::Voucher)
+                {
+                    *method = RefundMethod::GiftCard;
                 }
                 about
             }

@@ -13,6 +13,7 @@ use onsale_core::ticket::Ticket;
 use onsale_domain::Sale;
 use onsale_domain::event::PriceWithList;
 use onsale_domain::money::Creditor;
+use onsale_domain::money::gift_cards::CardAmounts;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::sale::after_sale::{AfterSaleRecord, ReversalReason};
@@ -36,6 +37,7 @@ pub struct WholeOrder {
     /// The amount that its payment provider still has to refund.
     refund_due: i64,
     refunded: i64,
+    gift_cards: CardAmounts,
     /// The refund that its seller has yet to pay.
     refund_owed: i64,
     /// The money that was retained when tickets were removed from the order.
@@ -110,6 +112,7 @@ impl WholeOrder {
             is_disputed: sale.is_disputed(id),
             refund_due: payment.refund_due,
             refunded: payment.refunded,
+            gift_cards: sale.gift_card_amounts(id),
             refund_owed: sale.debt(Creditor::Buyer { order: id }),
             reference: sale.order_reference(id).map(str::to_owned),
             kept: sale.retained_amount(id),
@@ -192,6 +195,8 @@ impl WholeOrder {
             returned: record.returned,
             refund_due: self.refund_due,
             refunded: self.refunded,
+            paid_by_gift_cards: self.gift_cards.paid,
+            refunded_to_gift_cards: self.gift_cards.refunded,
             refund_owed: self.refund_owed,
             kept: self.kept,
             refundable: self.refundable,

@@ -68,9 +68,19 @@ impl MoneyAdmin {
                 quote.at_counter += other.quote.at_counter;
                 quote.kept += other.quote.kept;
             }
-            Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
+            let mut tickets = sale.tickets(order).unwrap_or_default();
+            tickets.retain(|it| places.is_empty() || places.contains(&it.number.place));
+            let codes = Vec::from_iter(tickets.iter().filter_map(|it| Some(sale.sold_gift_card(it)?.0)));
+            Ok::<_, Rejection>((CounterQuote::new(sale, order, quote), codes))
         });
-        quote.await?.map_err(|reason| reword(Problem::rejected(reason), not_allowed(terms)))
+        let (quote, codes) = quote.await?.map_err(|reason| reword(Problem::rejected(reason), not_allowed(terms)))?;
+        // Only the organiser knows whether a sold card is spent. The refund asks it again, under a reservation.
+        for code in codes {
+            if self.gift_card_for(event_id, &code).await?.is_some_and(|(_, card)| card.available() < card.issued) {
+                return Err(Problem::rejected(Rejection::GiftCardSpent).into());
+            }
+        }
+        Ok(quote)
     }
 
     async fn counter_refund(
@@ -163,6 +173,7 @@ pub fn reword(refusal: impl Into<Refusal>, not_allowed: Message) -> Refusal {
             "the other event has no prices in this order's currency. Refund the tickets and sell new ones".into()
         }
         "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones".into(),
+        "NOT_FOR_GIFT_CARDS" => message!("refund.gift_card"),
         "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };

@@ -189,6 +189,7 @@ impl RefundMethod {
             Self::AfterDispute => "refund.after_dispute",
             Self::BankTransfer => "refund.bank_transfer",
             Self::Seller => "refund.seller",
+            Self::GiftCard => "refund.gift_card",
             Self::Voucher => "refund.voucher",
             Self::VoucherPayout => "refund.voucher_payout",
         }

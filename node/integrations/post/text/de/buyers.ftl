@@ -124,6 +124,7 @@ email-refund-bank_transfer = Wir überweisen Ihnen die Erstattung über { $amoun
 email-refund-after_dispute = Ihre Erstattung über { $amount } für { $event } ruht, weil die Zahlung angefochten wurde. Nach der Klärung erhalten Sie das Geld entweder von Ihrer Bank oder von uns.
 email-refund-seller = Ihre Erstattung über { $amount } für { $event } erfolgt durch die Ticketkasse oder Verkaufsstelle, bei der Sie bezahlt haben. Bitte fragen Sie dort nach, falls Sie sie nicht erhalten haben.
 email-refund-voucher = Ihre Erstattung über { $amount } für { $event } wurde Ihrem Gutschein gutgeschrieben.
+email-refund-gift_card = Ihre Erstattung über { $amount } für { $event } wurde Ihrer Geschenkkarte gutgeschrieben.
 email-refund-voucher_payout = Ihre Erstattung über { $amount } für { $event } wurde Ihrem Gutschein gutgeschrieben. Da die Veranstaltung abgesagt ist, können Sie sich das Guthaben auszahlen lassen. Wenden Sie sich dazu bitte mit dem Gutscheincode an unseren Kundenservice.
 email-refund-goodwill = Durch diese Erstattung werden keine Tickets storniert.
 email-refund-exchange = Dies ist der Differenzbetrag aus Ihrem Umtausch.

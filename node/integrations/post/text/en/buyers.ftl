@@ -158,6 +158,7 @@ email-refund-bank_transfer = We will pay your refund of { $amount } for { $event
 email-refund-after_dispute = Your refund of { $amount } for { $event } is on hold because the payment is disputed. When the dispute ends, you will get the money either from your bank or from us.
 email-refund-seller = Your refund of { $amount } for { $event } is handled by the box office or shop where you paid. Please contact them if you have not received it.
 email-refund-voucher = Your refund of { $amount } for { $event } has been credited to your voucher.
+email-refund-gift_card = Your refund of { $amount } for { $event } has been credited to your gift card.
 email-refund-voucher_payout = Your refund of { $amount } for { $event } has been credited to your voucher. As the event is cancelled, please contact our customer service with your voucher code to have the balance paid out.
 email-refund-goodwill = This refund does not cancel any tickets.
 email-refund-exchange = This is the difference from your exchange.

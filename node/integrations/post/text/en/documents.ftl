@@ -69,7 +69,8 @@ email-ticket-until = until { $time }
 
 email-gift_card-value = Gift card, original value { $amount }
 email-gift_card-code = Code
+email-gift_card-paid = Paid by gift card
 email-gift_card-caption = Gift card { $number } of { $count }
 email-gift_card-use = A gift card pays for any of our events, at once or in parts. Enter its code at checkout, or show it at the box office.
 email-gift_card-attached = You can print the attached PDF. Anyone who has the code can spend the balance.
-email-gift_card-refund = Your voucher is a gift card with the code { $code }.
+email-gift_card-refund = The code of your new gift card is { $code }.

@@ -124,6 +124,7 @@ email-refund-bank_transfer = Le abonaremos su reembolso de { $amount } por { $ev
 email-refund-after_dispute = Su reembolso de { $amount } por { $event } está retenido porque el pago está en disputa. Cuando se resuelva, recibirá el dinero de su banco o de nosotros.
 email-refund-seller = Su reembolso de { $amount } por { $event } lo gestiona la taquilla o la tienda donde pagó. Si no lo ha recibido, contacte con ella.
 email-refund-voucher = Su reembolso de { $amount } por { $event } se ha abonado en su vale.
+email-refund-gift_card = Su reembolso de { $amount } por { $event } se ha abonado en su tarjeta regalo.
 email-refund-voucher_payout = Su reembolso de { $amount } por { $event } se ha abonado en su vale. Como el evento se ha cancelado, indique el código del vale a nuestro servicio de atención al cliente para cobrar el saldo.
 email-refund-goodwill = Este reembolso no anula ninguna entrada.
 email-refund-exchange = Es la diferencia de su cambio.

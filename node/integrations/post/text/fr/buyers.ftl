@@ -157,6 +157,7 @@ email-refund-bank_transfer = Nous verserons votre remboursement de { $amount } p
 email-refund-after_dispute = Votre remboursement de { $amount } pour { $event } est en attente, car le paiement est contesté. Une fois le litige clos, la somme vous sera versée par votre banque ou par nos soins.
 email-refund-seller = Votre remboursement de { $amount } pour { $event } est assuré par le guichet ou le point de vente où vous avez payé. Contactez-le s'il ne vous est pas parvenu.
 email-refund-voucher = Votre remboursement de { $amount } pour { $event } a été crédité sur votre bon d'achat.
+email-refund-gift_card = Votre remboursement de { $amount } pour { $event } a été crédité sur votre carte cadeau.
 email-refund-voucher_payout = Votre remboursement de { $amount } pour { $event } a été crédité sur votre bon d'achat. L'événement étant annulé, contactez notre service client avec le code du bon pour vous en faire verser le solde.
 email-refund-goodwill = Ce remboursement n'annule aucun billet.
 email-refund-exchange = Il s'agit de la différence issue de votre échange.

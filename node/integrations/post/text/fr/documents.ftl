@@ -69,7 +69,8 @@ email-ticket-until = jusqu’au { $time }
 
 email-gift_card-value = Carte cadeau d’une valeur initiale de { $amount }
 email-gift_card-code = Code
+email-gift_card-paid = Payé par carte cadeau
 email-gift_card-caption = Carte cadeau { $number } sur { $count }
 email-gift_card-use = Une carte cadeau est valable pour tous nos événements, en une ou plusieurs fois. Saisissez son code lors du paiement ou présentez-la au guichet.
 email-gift_card-attached = Vous pouvez imprimer le PDF joint. Toute personne qui a le code peut dépenser le solde.
-email-gift_card-refund = Votre bon d’achat est une carte cadeau portant le code { $code }.
+email-gift_card-refund = Le code de votre nouvelle carte cadeau est { $code }.

@@ -124,6 +124,7 @@ email-refund-bank_transfer = 「{ $event }」について、{ $amount }を銀行
 email-refund-after_dispute = お支払いへの異議申し立てがあるため、「{ $event }」の返金（{ $amount }）を保留しています。手続きの終了後、ご利用の金融機関または当方から返金いたします。
 email-refund-seller = 「{ $event }」の返金（{ $amount }）は、お支払いいただいた窓口または販売店で承ります。まだお受け取りでない場合は、そちらへお問い合わせください。
 email-refund-voucher = 「{ $event }」の返金額{ $amount }をバウチャーの残高に加算しました。
+email-refund-gift_card = 「{ $event }」の返金額{ $amount }をギフトカードの残高に加算しました。
 email-refund-voucher_payout = 「{ $event }」の返金額{ $amount }をバウチャーの残高に加算しました。イベント中止のため残高の払い戻しも承ります。バウチャーのコードを添えて、お客様窓口までご連絡ください。
 email-refund-goodwill = この返金によってチケットが無効になることはありません。
 email-refund-exchange = チケット交換に伴う差額の返金です。

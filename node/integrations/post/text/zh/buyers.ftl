@@ -155,6 +155,7 @@ email-refund-bank_transfer = “{ $event }”的退款 { $amount } 将通过银�
 email-refund-after_dispute = 您的“{ $event }”订单退款 { $amount } 因付款存在争议而暂缓，争议结束后将由您的银行或我们退回。
 email-refund-seller = 您的“{ $event }”订单退款 { $amount } 由您付款的售票处或商家办理，如尚未收到，请与其联系。
 email-refund-voucher = 您的“{ $event }”订单退款 { $amount } 已退回您的代金券。
+email-refund-gift_card = 您的“{ $event }”订单退款 { $amount } 已退回您的礼品卡。
 email-refund-voucher_payout = 您的“{ $event }”订单退款 { $amount } 已退回您的代金券。因活动已取消，请凭券码联系平台客服领取余额。
 email-refund-goodwill = 本次退款不会取消任何门票。
 email-refund-exchange = 此款项为换票差价。

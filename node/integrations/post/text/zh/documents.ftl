@@ -67,7 +67,8 @@ email-ticket-until = { $time } 前
 
 email-gift_card-value = 礼品卡，原始面值 { $amount }
 email-gift_card-code = 卡号
+email-gift_card-paid = 礼品卡支付
 email-gift_card-caption = 礼品卡 { $number }/{ $count }
 email-gift_card-use = 礼品卡可用于我们的任何活动，并可分次使用。请在结账时输入卡号，或在售票处出示。
 email-gift_card-attached = 您可以打印附件中的 PDF。任何持有卡号的人都可以使用余额。
-email-gift_card-refund = 该代金券为礼品卡，卡号为 { $code }。
+email-gift_card-refund = 您的新礼品卡卡号为 { $code }。

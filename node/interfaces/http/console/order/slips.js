@@ -128,7 +128,14 @@ export function receiptSlip({ event, zone }, receipt) {
     customer && h("section", {}, paragraphs(customer.name), addressOf(customer)),
     h("section", {}, paragraphs(h("b", {}, event.name), event.starts_at && time(event.starts_at, zone), event.venue)),
     h("section", {}, items, receipt.lines_include_tax ? [total, taxLines] : [taxLines, total]),
-    h("section", {}, payments, receipt.refund_owed > 0 && line(t("receipt.owed"), amount(receipt.refund_owed))),
+    h(
+      "section",
+      {},
+      receipt.paid_by_gift_cards > 0 && line(t("receipt.gift_card"), amount(receipt.paid_by_gift_cards)),
+      payments,
+      receipt.refunded_to_gift_cards > 0 && line(t("receipt.gift_card_back"), amount(-receipt.refunded_to_gift_cards)),
+      receipt.refund_owed > 0 && line(t("receipt.owed"), amount(receipt.refund_owed)),
+    ),
     h("small", {}, t("receipt.printed", { time: time(now(), zone) })),
   );
 }

@@ -79,7 +79,13 @@ function describe(view, step, seller) {
   }
   if (kind === "imported" && step.detail === "undone") return t("timeline.import_undone");
   if (kind === "sold" || kind === "imported") {
-    return [h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)), seller && ` · ${seller}`, related];
+    const byCards = order.paid_by_gift_cards;
+    return [
+      h("b", {}, t(`timeline.${exchange ? "sold_in_exchange" : kind}`)),
+      seller && ` · ${seller}`,
+      byCards > 0 && h("p", {}, t("order.by_gift_card", { amount: money(byCards, tariff) })),
+      related,
+    ];
   }
   return t(`timeline.${kind}`, { ticket: step.ticket, gate: step.detail });
 }

@@ -29,7 +29,9 @@ function amounts({ order, tariff }) {
   const amount = (minor) => money(minor, tariff);
   // `returned` includes what has yet to be paid out (`refund_owed`). `kept` is money retained for returned tickets.
   const balances = {
+    by_gift_card: order.paid_by_gift_cards,
     returned: order.returned - order.refund_owed,
+    to_gift_card: order.refunded_to_gift_cards,
     owed: order.refund_owed,
     due: order.refund_due,
     kept: order.kept,

@@ -404,8 +404,10 @@ impl View<'_> {
                     @if is_tax_added { (row(cx.t("orders.tax"), price.tax)) }
                     div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, price.total)) } }
                     @if !is_tax_added { (row(cx.t("orders.tax_included"), price.tax)) }
+                    (row(cx.t("gift_card.paid"), details.paid_by_gift_cards))
                     (row(cx.t("orders.refund_pending"), pending_refund))
-                    (row(cx.t("orders.refunded"), details.returned - pending_refund))
+                    (row(cx.t("orders.refunded"), (details.returned - pending_refund - details.refunded_to_gift_cards).max(0)))
+                    (row(cx.t("gift_card.refunded"), details.refunded_to_gift_cards))
                     (row(cx.t("orders.resale_profit"), details.resale_profit))
                 }
                 @if (has_changed && !order.tickets.is_empty()) || details.returned > price.total {

@@ -75,6 +75,10 @@ pub struct Case {
     pub returned: i64,
     pub refund_due: i64,
     pub refunded: i64,
+    /// What gift cards paid when the order was placed.
+    pub paid_by_gift_cards: i64,
+    /// The part of `returned` that went to gift cards.
+    pub refunded_to_gift_cards: i64,
     /// The part of `returned` that the counter or the shop has yet to pay.
     pub refund_owed: i64,
     /// The money retained for tickets that were returned or voided.

@@ -56,8 +56,8 @@ pub struct Facts {
     pub season: SeasonFacts,
     /// The code and value of each ticket that is a gift card.
     pub gift_cards: BTreeMap<TicketNumber, (String, i64)>,
-    /// Whether what is refunded to a voucher can be spent in other events.
-    pub refunds_to_gift_card: bool,
+    /// Whether the order's voucher is a gift card, which can be spent in other events.
+    pub uses_gift_card: bool,
     /// The code of the card that was issued for the order's refunds.
     pub refund_card: Option<String>,
     /// Whether the order has moved to another hall.
@@ -385,7 +385,7 @@ impl Facts {
         self.has_slots = self.own_starts_ms.iter().any(|(section, _)| has_slot(*section));
         let card = |it: &TicketFacts| Some((it.ticket.number, sale.sold_gift_card(&it.ticket)?));
         self.gift_cards = tickets.iter().filter_map(card).collect();
-        self.refunds_to_gift_card = sale.uses_gift_card(order.id);
+        self.uses_gift_card = sale.uses_gift_card(order.id);
         self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|(code, _)| code);
         let all_count = tickets.len();
         let refund_until_ms = match sale.after_sale_header().status {

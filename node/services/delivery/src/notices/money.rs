@@ -64,7 +64,8 @@ impl Writer<'_> {
         lines.extend(optional("price.tax", bill.tax).filter(|_| bill.is_tax_added));
         lines.push(PriceLine { is_total: true, ..line(self.language.text("price.total"), bill.total) });
         lines.extend(optional("price.tax_included", bill.tax).filter(|_| !bill.is_tax_added));
-        lines.extend(optional("price.voucher", bill.by_voucher));
+        let voucher = if self.facts.uses_gift_card { "gift_card.paid" } else { "price.voucher" };
+        lines.extend(optional(voucher, bill.by_voucher));
         lines.extend(optional("price.exchange", bill.for_exchange));
         lines
     }

@@ -403,6 +403,7 @@ console-detail-refund-changed = 金额已发生变化。请核对新金额后重
 console-detail-refund-exchange = 按活动规则，这些门票目前不可换。经理可以特批
 console-detail-refund-many = 一次最多可将 { $most } 张票换到其他场次。请减少数量
 console-detail-refund-policy = 按活动规则，这些门票目前不可退。经理可以特批
+console-detail-refund-gift_card = 礼品卡不能更换，且只能由经理在未使用时整张退款
 console-detail-refund-repeated = 此订单在过去 24 小时内已有一笔相同金额的退款。如确需再退一笔，请确认重复退款（`repeat`、`--repeat`）
 console-detail-refund-season = 套票中的单个场次须经理特批才能退换
 console-detail-refund-undone = 换票期间原门票发生了变化，换票已撤销。请重新打开订单

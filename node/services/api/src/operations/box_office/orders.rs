@@ -175,6 +175,8 @@ pub struct OrderReceipt {
     pub total: i64,
     /// The money that changed hands at a counter.
     pub payments: Vec<ReceiptPayment>,
+    pub paid_by_gift_cards: i64,
+    pub refunded_to_gift_cards: i64,
     /// The refund that the buyer has yet to collect.
     pub refund_owed: i64,
 }
