@@ -81,7 +81,7 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
         node.call("POST", &format!("{order}/counter-refund/quote"), &json!({ "terms": terms }).to_string())
     };
     await_balance(node, code, 0);
-    assert_eq!(quote("void").problem_reason(), "GIFT_CARD_SPENT");
+    assert_eq!(quote("full").problem_reason(), "GIFT_CARD_SPENT");
     let moved = node.call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string()).json();
     assert!(moved["detail"].as_str().unwrap().contains("gift cards"), "{moved}");
 

@@ -1,6 +1,6 @@
 //! `SweepOrders`: runs the next batch of background work: refunds for a cancelled event or section, notifications for a
-//! postponed event, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the
-//! sale, so a new leader continues it.
+//! postponed event, reminders, gift cards that are due, slow payments, the waiting list, and expired buying groups.
+//! Progress is stored in the sale, so a new leader continues it.
 //!
 //! `swept` and `reminded` count the processed orders and reminders. `planted` is true only in mutation tests.
 
@@ -46,10 +46,23 @@ impl Sale {
             }
         }
         self.remind_members(BATCH_MAX);
+        self.send_due_gift_cards();
         self.sweep_slow_payments(BATCH_MAX, changes);
         self.notify_waitlist();
         self.expire_groups(BATCH_MAX, changes);
         success()
+    }
+
+    /// Emails gift cards to their recipients, except those that have been refunded.
+    fn send_due_gift_cards(&mut self) {
+        for _ in 0..BATCH_MAX {
+            let Some((order, place)) = self.vault.take_due_card(self.now_ms) else {
+                return;
+            };
+            if self.tickets(order).unwrap_or_default().iter().any(|it| it.number.place == place) {
+                self.notify(order, OutboxTopic::GiftCardSent { place });
+            }
+        }
     }
 
     /// Refunds what an ended order paid above face value, so that cancelling the event undoes a whole chain of resales.

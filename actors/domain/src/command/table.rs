@@ -489,7 +489,8 @@ with_organiser_commands! {
         { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }
         [1 further: Vec<(u128, i64)> => SeveralGiftCards]
         // The command runs the season checks itself, because a retry must pass.
-        seasons: Ok(()), apply: sale.reserve_gift_card(partner, *hold, *organiser, *order, (*card, *amount_max), further);
+        seasons: Ok(()),
+        apply: sale.reserve_gift_card(partner, *hold, *organiser, *order, (*card, *amount_max), further);
     168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
         { organiser: SaleId, secret: [u8; 32], issue: crate::money::gift_cards::Issue }
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);

@@ -134,6 +134,7 @@ fn kind_of(origin: Origin) -> Option<ContactKind> {
         Origin::Ticket { .. }
         | Origin::Checkout { .. }
         | Origin::Note { .. }
+        | Origin::CardRecipient { .. }
         | Origin::Entrant { .. }
         | Origin::Booking { .. } => return None,
     })

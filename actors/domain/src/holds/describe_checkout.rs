@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
@@ -40,6 +41,10 @@ impl Sale {
         check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(envelopes.clone().map(|(_, it)| it))?;
         for (_, holder) in holders {
+            if holder.tags.sends_at_ms.is_some() && !(self.sells_gift_cards() && self.has(Feature::GiftCardRecipients))
+            {
+                return Err(Rejection::NotForGiftCards);
+            }
             self.vault.check_holder(holder)?;
         }
         if let Some(hold) = hold {

@@ -125,6 +125,10 @@ pub enum OutboxTopic {
     GiftCameBack {
         place: u16,
     },
+    /// The recipient of a sold gift card gets its code. Only email carries this.
+    GiftCardSent {
+        place: u16,
+    },
     /// The holder of a season ticket is invited to renew it. Only email carries this.
     RenewalInvited,
     /// A membership card ends soon, and has not been renewed. Only email carries this.
@@ -234,7 +238,8 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
     23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage },
-    60 MembershipEnding { place };
+    60 MembershipEnding { place },
+    70 GiftCardSent { place };
     write
         Self::RenewalInvited => Self::HolderNamed { place: 0xffff },
         Self::PassShortened => Self::HolderNamed { place: 0xfffe },
@@ -263,7 +268,7 @@ impl OutboxTopic {
     pub fn is_for_guest(self) -> bool {
         use OutboxTopic::{GiftCameBack, GiftCancelled, GiftMoved, GiftPassedOn, Given};
         self.is_for_visitor()
-            || matches!(self, OutboxTopic::SlowPayment { .. })
+            || matches!(self, OutboxTopic::SlowPayment { .. } | OutboxTopic::GiftCardSent { .. })
             || matches!(
                 self,
                 Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. } | GiftCameBack { .. }

@@ -7,6 +7,7 @@
 //! no longer needed.
 
 pub mod answers;
+mod card_recipients;
 mod documents;
 mod envelope;
 mod envelopes;
@@ -52,6 +53,8 @@ pub struct Vault {
     waitlist: BTreeSet<u32>,
     bookings: BTreeSet<(u128, u32)>,
     answers: BTreeSet<((OrderId, u16), u32)>,
+    /// The recipients who wait for their gift cards, by the time of sending.
+    pending_cards: BTreeSet<(u64, u32)>,
     /// The number of envelopes that each master key opens.
     by_key: BTreeMap<u64, u32>,
 }
@@ -113,6 +116,13 @@ pub enum Origin {
         order: OrderId,
         place: u16,
     },
+    /// The person to whom a sold gift card is emailed, with the buyer's message.
+    CardRecipient {
+        order: OrderId,
+        place: u16,
+        /// Whether the time of sending has yet to be handled.
+        is_pending: bool,
+    },
     /// The reason that staff gave for a refund or an exchange.
     Note {
         order: OrderId,
@@ -164,7 +174,7 @@ stored!(VaultHeader: terms erased expired erasures readings);
 stored!(VaultEntry: envelope partner by_staff origin replaces at_ms counted misses missed_ms);
 stored!(Origin: 1 Order { order }, 2 Ticket { order place }, 3 Reminder { row }, 4 Checkout { order hold place group },
     5 Recipient { order place }, 6 Visitor { number is_waitlisted }, 10 Entrant { number }, 11 Waitlist { channel party },
-    20 Note { order };
+    20 Note { order }, 60 CardRecipient { order place is_pending };
     // `VaultState::find_bookings` turns it back.
     write Self::Booking { id } => Self::Ticket { order: OrderId(*id), place: 0 }
 );
@@ -177,6 +187,7 @@ impl Origin {
             | Origin::Note { order }
             | Origin::Ticket { order, .. }
             | Origin::Checkout { order, .. }
+            | Origin::CardRecipient { order, .. }
             | Origin::Recipient { order, .. } => Some(order),
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
@@ -190,6 +201,7 @@ impl Origin {
         match self {
             Origin::Order { .. }
             | Origin::Recipient { .. }
+            | Origin::CardRecipient { .. }
             | Origin::Note { .. }
             | Origin::Checkout { place: None, .. } => Purpose::Contact,
             Origin::Ticket { .. } | Origin::Checkout { .. } | Origin::Entrant { .. } | Origin::Booking { .. } => {
@@ -412,6 +424,7 @@ impl Vault {
         if let Some(entry) = &entry {
             self.count_key(&entry.envelope, 1);
             self.answers.extend(entry.answered().map(|key| (key, number)));
+            self.pending_cards.extend(entry.card_due_ms().map(|at_ms| (at_ms, number)));
             let tags = entry.envelope.tags.indexed();
             self.tagged.extend(tags.map(|tag| (tag, number)));
             self.by_purpose.insert((entry.origin.purpose(), number));
@@ -453,6 +466,9 @@ impl Vault {
         self.count_key(&entry.envelope, -1);
         if let Some(key) = entry.answered() {
             self.answers.remove(&(key, number));
+        }
+        if let Some(at_ms) = entry.card_due_ms() {
+            self.pending_cards.remove(&(at_ms, number));
         }
         for tag in entry.envelope.tags.indexed() {
             self.tagged.remove(&(tag, number));

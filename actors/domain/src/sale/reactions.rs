@@ -35,6 +35,14 @@ impl Sale {
                 }
                 continue;
             }
+            if let Some(place) = place.filter(|_| entry.envelope.tags.sends_at_ms.is_some()) {
+                if self.orders.check_paid(order, entry.partner).is_ok() && self.vault.check_new(&entry.envelope).is_ok()
+                {
+                    let origin = Origin::CardRecipient { order, place, is_pending: true };
+                    self.store_envelope(entry.partner, origin, &entry.envelope);
+                }
+                continue;
+            }
             // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
             let (partner, person) = (entry.partner, Some(&entry.envelope));
             let details = TicketDetails { holder: person, medium: None, by_staff: false };

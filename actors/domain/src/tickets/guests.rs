@@ -35,6 +35,12 @@ impl Sale {
             OutboxTopic::GiftMoved { place } if self.ticket(ticket_at(place)).is_ok() => {
                 self.recipient(ticket_at(place))
             }
+            // The card may have been refunded while the email waited.
+            OutboxTopic::GiftCardSent { place } => {
+                let order = self.nth_order(entry.subject)?;
+                let is_valid = self.tickets(order).ok()?.iter().any(|it| it.number.place == place);
+                self.vault.card_recipient(order, place).filter(|_| is_valid)
+            }
             OutboxTopic::GiftCancelled { place } => self.recipient(ticket_at(place)),
             OutboxTopic::GiftCameBack { .. } => {
                 let givers_order = self.nth_order(entry.subject)?;
@@ -51,6 +57,10 @@ impl Sale {
         use OutboxTopic::{GiftCancelled, GiftMoved, Given};
         if matches!(entry.topic, OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }) {
             return Err(Rejection::TicketGivenAway);
+        }
+        // Staff could otherwise send a card's code, which is money, to any address.
+        if matches!(entry.topic, OutboxTopic::GiftCardSent { .. }) {
+            return Err(Rejection::NotForGiftCards);
         }
         self.vault.check_new(contact)?;
         let current = self.guest(entry).ok_or(Rejection::UnknownOrder)?;

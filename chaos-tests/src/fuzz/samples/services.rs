@@ -84,7 +84,7 @@ pub(super) fn all() -> Vec<Service> {
     let (order, lease, text) = (OrderId(31), OrderId(32), String::from);
     let inventory = Policy { source: text("#"), ..policy(INVENTORY_POLICY).expect("a valid policy") };
     let policy = Policy { source: text("#"), ..policy(POLICY).expect("a valid policy") };
-    let tags = Tags { subject: 5, name: 6, mail: 7, mailbox: 8, phone: 9, paper_to: 10, invoice_to: 11, document: 12, answers_at: None, words: vec![13] };
+    let tags = Tags { subject: 5, name: 6, mail: 7, mailbox: 8, phone: 9, paper_to: 10, invoice_to: 11, document: 12, answers_at: None, sends_at_ms: None, words: vec![13] };
     let contact = Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags });
     let ticket = |place| TicketNumber { order: 0, place };
     let (deal, provider) = (Deal::Resale { ticket: ticket(1), price: 900 }, charge().provider);

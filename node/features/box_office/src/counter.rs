@@ -237,7 +237,7 @@ impl BoxOfficeAdmin {
         Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?)
     }
 
-    /// Finds a sale's gift cards, each once and with its organiser. A single code may be a voucher, and then finds none.
+    /// Finds a sale's gift cards, each once and with its organiser. A single code may be a voucher instead.
     async fn paying_cards(&self, event_id: SaleId, first: &str, further: &[String]) -> Answer<Vec<(SaleId, CardView)>> {
         let mut cards = Vec::from_iter(self.money.gift_card_for(event_id, first).await?);
         let refusal = || Problem::bad_request(message!("sell.several_cards", CARDS_PER_ORDER_MAX));

@@ -117,6 +117,8 @@ pub enum IssueReason {
     /// The ticket is no longer offered for resale.
     Withdrawn,
     Gift,
+    /// A gift card reaches the recipient that its buyer has named.
+    GiftCard,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

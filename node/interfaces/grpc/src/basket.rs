@@ -214,9 +214,10 @@ fn parse_basket(
         }
         if payment.contact.is_none() {
             payment.contact.clone_from(&first.contact);
-            // The answers are to the first event's questions.
+            // The answers are to the first event's questions, and the recipients are those of its cards.
             if let Some(contact) = &mut payment.contact {
                 contact.answers.clear();
+                contact.gift_card_recipients.clear();
             }
         } else if mail(&payment) != mail(&first) {
             violations.add(&field("payment.contact.mail"), "must be the same in all parts");

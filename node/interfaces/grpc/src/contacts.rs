@@ -2,6 +2,7 @@
 
 use futures::FutureExt as _;
 use onsale_auth::Caller;
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
@@ -18,6 +19,9 @@ use crate::call::Call;
 use crate::privacy::{seal_optional, seal_person};
 use crate::sales::execute_command;
 use crate::{Port, status};
+
+/// A leap year, and the rest of the day of the purchase.
+const CARD_WAIT_DAYS_MAX: u64 = 367;
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
 /// `other_holds` are those of the same basket in other events.
@@ -46,6 +50,7 @@ pub(crate) async fn store(
     checkout: &Checkout,
     other_holds: Vec<HoldId>,
 ) -> Result<(), Status> {
+    check_greetings(port, checkout)?;
     let contact = seal_optional(port, call, event_id, checkout.contact.as_ref()).await?;
     let mut holders = Vec::new();
     for (place, person) in &crate::answers::check_checkout(port, call, event_id, checkout).await? {
@@ -89,6 +94,23 @@ pub(crate) async fn store(
         }
     };
     Err(status::refused(rejection))
+}
+
+/// Refuses the recipients of gift cards if they would wait too long, or if a node could not read them.
+fn check_greetings(port: &Port, checkout: &Checkout) -> Result<(), Status> {
+    let times = checkout.holders.iter().filter_map(|(_, it)| Some(it.greeting.as_ref()?.sends_at_ms));
+    let Some(last_ms) = times.max() else {
+        return Ok(());
+    };
+    let (partners, feature) = (port.partners()?, Feature::GiftCardRecipients);
+    if !feature.is_active_at(partners.router.log_level()) {
+        return Err(status::upgrade_unfinished(feature.level()));
+    }
+    if last_ms > partners.clock.now_ms() + CARD_WAIT_DAYS_MAX * 86_400_000 {
+        let reason = format!("`sends_at_ms` must be at most {CARD_WAIT_DAYS_MAX} days ahead");
+        return Err(status::bad_field("contact.gift_card_recipients", reason));
+    }
+    Ok(())
 }
 
 /// Sends a command that may check its buyer. If they have used up a discount, it is removed from their hold.

@@ -36,6 +36,8 @@ struct EncryptedDetails {
     recipients: Vec<Option<Arc<Envelope>>>,
     customers: Vec<Option<Arc<Envelope>>>,
     answers: Vec<(u16, Arc<Envelope>)>,
+    /// The recipients of gift cards, by place.
+    card_recipients: Vec<(u16, Arc<Envelope>)>,
 }
 
 pub(crate) async fn get(
@@ -197,7 +199,11 @@ impl EncryptedDetails {
         };
         let recipients = tickets.iter().map(|ticket| envelope(recipient(ticket)));
         let customers = after_sale.invoices.iter().map(|it| envelope(Some(it.customer)));
+        let cards = tickets.iter().filter(|_| sale.sells_gift_cards()).map(|it| it.number.place);
+        let card_recipients =
+            cards.filter_map(|place| Some((place, Arc::clone(&sale.vault().card_recipient(id, place)?.envelope))));
         Ok(EncryptedDetails {
+            card_recipients: card_recipients.collect(),
             details,
             contact: envelope(after_sale.contact),
             recipients: recipients.collect(),
@@ -231,6 +237,12 @@ impl EncryptedDetails {
                 gift.recipient = Some(contact(person));
             }
         }
+        for (place, envelope) in self.card_recipients {
+            let Person { name, mail, greeting, .. } = decryptor.decrypt(Some(&envelope))?;
+            let (message, sends_at_ms) = greeting.map(|it| (it.message, it.sends_at_ms)).unwrap_or_default();
+            let place = u32::from(place) + 1;
+            details.gift_card_recipients.push(pb::GiftCardRecipient { place, name, mail, message, sends_at_ms });
+        }
         for (invoice, customer) in details.invoices.iter_mut().zip(self.customers) {
             invoice.customer = decrypt(customer)?.map(invoices::customer);
         }
@@ -251,6 +263,7 @@ pub(crate) fn contact(person: Person) -> pb::Contact {
         order_url: person.order_url,
         buyer_check: pb::BuyerCheck::Unspecified.into(),
         answers: Vec::new(),
+        gift_card_recipients: Vec::new(),
         vat_number: person.vat_number,
     }
 }

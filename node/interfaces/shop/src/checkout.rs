@@ -23,12 +23,14 @@ mod methods;
 mod overview;
 mod payment;
 mod pending;
+mod recipients;
 mod referral;
 mod renewal;
 mod seat_map;
 mod state;
 mod status;
 mod summary;
+mod typed_recipient;
 
 pub(crate) use add_ons::place_add_ons;
 pub(crate) use earlier::{RESUBMISSIONS_MAX, held_seats};

@@ -227,6 +227,7 @@ impl Evidence {
                         Origin::Order { .. }
                             | Origin::Ticket { .. }
                             | Origin::Recipient { .. }
+                            | Origin::CardRecipient { is_pending: true, .. }
                             | Origin::Booking { .. }
                     ) || item.answered().is_some()
                 });

@@ -317,6 +317,7 @@ impl Draft {
             (_, OutboxTopic::Given { .. }) => "ticket.given",
             (_, OutboxTopic::GiftPassedOn { .. }) => "ticket.passed_on",
             (_, OutboxTopic::GiftCameBack { .. }) => "ticket.given_back",
+            (_, OutboxTopic::GiftCardSent { .. }) => "gift_card.sent",
             (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",
             (_, OutboxTopic::RenewalInvited) => "season.renewal_offered",
             (_, OutboxTopic::MembershipEnding { .. }) => "membership.ending",

@@ -77,7 +77,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         address: performance.address_or_city(tag).to_owned(),
         order_number: writer.order_number(),
         link: to.order_url.clone(),
-        remarks: [refunds, writer.remarks(&about)].concat(),
+        remarks: [refunds, writer.greeting(to), writer.remarks(&about)].concat(),
         is_group_waiting: facts.occasion.has_codes() && facts.group == Some(GroupStage::Waiting),
         change: writer.change(),
         ..Details::default()
@@ -244,6 +244,17 @@ impl Writer<'_> {
             },
             answer_until: until_ms.map(|at_ms| self.time(at_ms)).unwrap_or_default(),
         }
+    }
+
+    /// Tells the recipient of a gift card who has sent it, and with which message.
+    fn greeting(&self, to: &Person) -> Vec<String> {
+        let Some(greeting) = &to.greeting else {
+            return Vec::new();
+        };
+        let sentence =
+            |key: &str, name: &str, value: &str| (!value.is_empty()).then(|| self.language.fill(key, &[(name, value)]));
+        let giver = sentence("gift_card_received.giver", "giver", &self.facts.card_giver);
+        Vec::from_iter(giver.into_iter().chain(sentence("gift_card_received.message", "text", &greeting.message)))
     }
 
     /// Returns the extra sentences that apply to this message.

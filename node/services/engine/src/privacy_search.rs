@@ -464,9 +464,9 @@ impl Entry {
         match self.kept.origin {
             Origin::Order { order } | Origin::Note { order } => (Some(order), None),
             Origin::Checkout { order, place, .. } => (Some(order), place.map(|at| u32::from(at) + 1)),
-            Origin::Ticket { order, place } | Origin::Recipient { order, place } => {
-                (Some(order), Some(u32::from(place) + 1))
-            }
+            Origin::Ticket { order, place }
+            | Origin::Recipient { order, place }
+            | Origin::CardRecipient { order, place, .. } => (Some(order), Some(u32::from(place) + 1)),
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }

@@ -34,6 +34,13 @@ impl Sale {
                 orders.extend(record.exchanges.iter().map(|(_, new)| new).chain(&record.funded_orders));
                 notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
                 notes.extend(self.exchange_notes(order));
+                // A gift card's message is the buyer's too. One that has yet to be sent stays, because it is paid for.
+                let is_sent = |number: &u32| {
+                    self.vault
+                        .get(*number)
+                        .is_some_and(|it| it.addressed_card().is_some() && it.card_due_ms().is_none())
+                };
+                notes.extend(self.vault.of_order(order).filter(is_sent));
             }
         }
         for note in notes {

@@ -69,7 +69,8 @@ impl Retention<'_> {
             (_, Some(order)) => self.order_ends_ms(order),
             (_, None) => self.latest_ms.min(entry.at_ms.saturating_add(WAIT_MAX_MS)),
         };
-        own_ms.max(self.earliest_ms).max(entry.at_ms)
+        // A gift card's recipient is needed until the card is sent.
+        own_ms.max(self.earliest_ms).max(entry.at_ms).max(entry.envelope.tags.sends_at_ms.unwrap_or(0))
     }
 
     /// Returns when an order's tickets end, with those that they were exchanged for, because those keep its envelopes.

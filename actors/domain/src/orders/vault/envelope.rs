@@ -46,17 +46,34 @@ pub struct Tags {
     /// Set if the envelope has answers to the event's questions: their position, or 0 until the order is placed. It
     /// shares its bytes with `invoice_to`, which such an envelope lacks.
     pub answers_at: Option<u16>,
+    /// Set if the envelope has the recipient of a gift card: the earliest time of the email. It shares those bytes too.
+    pub sends_at_ms: Option<u64>,
 }
 
 stored!(Envelope: master key sealed fingerprint tags);
 
 /// In the place of `invoice_to`, these bits announce `answers_at`, which is in the remaining ones.
 const ANSWERS_MARKER: Tag = Tag::MAX << 16;
+/// Likewise for `sends_at_ms`, which is in the lower half.
+const SENDING_MARKER: Tag = Tag::MAX << 65;
 
 impl Stored for Tags {
     fn put(&self, out: &mut Vec<u8>) {
-        let Tags { subject, name, mail, mailbox, phone, paper_to, invoice_to, document, words, answers_at } = self;
-        let shared = answers_at.map_or(*invoice_to, |position| ANSWERS_MARKER | Tag::from(position));
+        let Tags {
+            subject,
+            name,
+            mail,
+            mailbox,
+            phone,
+            paper_to,
+            invoice_to,
+            document,
+            words,
+            answers_at,
+            sends_at_ms,
+        } = self;
+        let shared = sends_at_ms.map_or(*invoice_to, |at_ms| SENDING_MARKER | Tag::from(at_ms));
+        let shared = answers_at.map_or(shared, |position| ANSWERS_MARKER | Tag::from(position));
         for tag in [subject, name, mail, mailbox, phone, paper_to, &shared, document] {
             tag.put(out);
         }
@@ -75,9 +92,12 @@ impl Stored for Tags {
             document: Stored::take(bytes)?,
             words: Stored::take(bytes)?,
             answers_at: None,
+            sends_at_ms: None,
         };
         if tags.invoice_to >= ANSWERS_MARKER {
             tags.answers_at = Some(core::mem::take(&mut tags.invoice_to) as u16);
+        } else if tags.invoice_to & !Tag::from(u64::MAX) == SENDING_MARKER {
+            tags.sends_at_ms = Some(core::mem::take(&mut tags.invoice_to) as u64);
         }
         Some(tags)
     }
@@ -149,5 +169,6 @@ mod tests {
         let stored = |shared: Tag| [[0; 6 * 16].as_slice(), &shared.to_le_bytes(), &[0; 16 + 4]].concat();
         assert_bytes(Tags { answers_at: Some(3), ..Tags::default() }, &stored(Tag::MAX - 0xfffc));
         assert_bytes(Tags { invoice_to: 3, ..Tags::default() }, &stored(3));
+        assert_bytes(Tags { sends_at_ms: Some(3), ..Tags::default() }, &stored((Tag::MAX << 65) + 3));
     }
 }

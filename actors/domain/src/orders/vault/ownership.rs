@@ -103,7 +103,8 @@ impl<'a> Contacts<'a> {
             Origin::Checkout { order, .. } => self.vault.unpaid_contact(order, Some(entry.partner)),
             Origin::Ticket { order, place } => self.owner_of_holder(number, entry, order, place),
             Origin::Recipient { order, .. } => Some(self.vault.last_correction(number, order)),
-            Origin::Reminder { .. }
+            Origin::CardRecipient { .. }
+            | Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }
             | Origin::Waitlist { .. }

@@ -140,6 +140,7 @@ impl Sale {
         // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
         self.has_reminders_at(now_ms)
             || self.has_card_reminders_at(now_ms)
+            || self.vault.has_due_card(now_ms)
             || self.order_terms().slow_payment_due(now_ms).is_some()
             || !self.waitlist_round(now_ms).is_empty()
             || (self.orders_to_sweep() > 0
@@ -157,6 +158,7 @@ impl Sale {
                 || !self.extensions.plan.to_refund.is_empty()
                 || self.has_reminders_at(u64::MAX)
                 || self.has_card_reminders_at(u64::MAX)
+                || self.vault.has_due_card(u64::MAX)
                 || self.order_terms().slow_payment_due(u64::MAX).is_some()
                 || self.has_waitlist()
                 || self.due_group_order(u64::MAX).is_some()

@@ -95,6 +95,7 @@ fn occasion(notice: &Notice) -> &'static str {
             IssueReason::Replaced if is_gift_card(notice) => "gift_card_replaced",
             IssueReason::Replaced => "replaced",
             IssueReason::Withdrawn => "resale_withdrawn",
+            IssueReason::GiftCard => "gift_card_received",
             IssueReason::Gift => "gift_received",
         },
         NoticeKind::Given { .. } => "gift_given",

@@ -10,6 +10,10 @@ email-layout-time_zone = All times are local to the venue ({ $zone }).
 email-gift_card_replaced-title = New gift card code
 email-gift_card_replaced-text = Your gift card has a new code. The old code no longer works.
 email-gift_card_replaced-more = The new code has the card's remaining balance, which may differ from its original value.
+email-gift_card_received-title = A gift card for you
+email-gift_card_received-text = You have been given a gift card.
+email-gift_card_received-giver = It is from { $giver }.
+email-gift_card_received-message = Message: “{ $text }”
 
 email-remark-season_code = The same code admits you on every date of your season ticket, except dates that you return or give away.
 email-remark-season_part = Each event of the season has its own codes. The tickets and any price below are for this event only.

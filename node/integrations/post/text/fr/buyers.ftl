@@ -9,6 +9,10 @@ email-layout-time_zone = Les horaires sont indiqués à l'heure du lieu ({ $zone
 email-gift_card_replaced-title = Nouveau code de carte cadeau
 email-gift_card_replaced-text = Votre carte cadeau a un nouveau code. L'ancien ne fonctionne plus.
 email-gift_card_replaced-more = Le nouveau code reprend le solde restant de la carte, qui peut différer de sa valeur d'origine.
+email-gift_card_received-title = Une carte cadeau pour vous
+email-gift_card_received-text = Vous avez reçu une carte cadeau.
+email-gift_card_received-giver = Elle vous est offerte par { $giver }.
+email-gift_card_received-message = Message : « { $text } »
 
 email-remark-season_code = Le même code vous donne accès à toutes les dates de votre abonnement, sauf celles que vous restituez ou offrez.
 email-remark-season_part = Chaque événement de la saison a ses propres codes. Les billets et l'éventuel prix ci-dessous ne concernent que cet événement.

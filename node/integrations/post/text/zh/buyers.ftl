@@ -7,6 +7,10 @@ email-layout-time_zone = 所有时间均为场馆当地时间（{ $zone }）。
 email-gift_card_replaced-title = 新的礼品卡卡号
 email-gift_card_replaced-text = 您的礼品卡已更换卡号，旧卡号已失效。
 email-gift_card_replaced-more = 剩余余额已转至新卡号，可能与原始面值不同。
+email-gift_card_received-title = 送您一张礼品卡
+email-gift_card_received-text = 您收到了一张礼品卡。
+email-gift_card_received-giver = 赠送人：{ $giver }。
+email-gift_card_received-message = 留言：“{ $text }”
 
 email-remark-season_code = 同一个二维码适用于套票的所有场次，已退票或转赠的场次除外。
 email-remark-season_part = 套票的每个场次使用各自的二维码。以下门票及价格仅对应本场次。

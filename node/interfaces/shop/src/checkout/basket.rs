@@ -7,6 +7,7 @@ use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
 use super::details::{Billing, Details, Holder};
+use super::typed_recipient::{self, Recipient};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::questions::Answers;
@@ -24,6 +25,7 @@ type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing, Option<String>);
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Appendix {
     further_cards: Vec<String>,
+    recipients: Vec<Recipient>,
 }
 
 /// Identifies a hold, or the holds of a season ticket.
@@ -121,6 +123,18 @@ impl BasketId {
     }
 }
 
+/// Reorders what was typed for the tickets `before`, so that it is parallel to those `after`.
+fn follow_tickets<T: Default>(typed: &mut Vec<T>, before: &[Ticket], after: &[Ticket]) {
+    if typed.is_empty() {
+        return;
+    }
+    let mut previous: Vec<_> = before.iter().zip(std::mem::take(typed)).collect();
+    for new in after {
+        let at = previous.iter().position(|(old, _)| (old.section, old.seat) == (new.section, new.seat));
+        typed.push(at.map(|at| previous.remove(at).1).unwrap_or_default());
+    }
+}
+
 impl Basket {
     pub fn open(cx: &Context, token: &str) -> Result<Basket, Error> {
         let sealed = cx.unseal::<(Sealed, Vec<Appendix>)>(PURPOSE, token);
@@ -136,11 +150,14 @@ impl Basket {
     }
 
     pub(super) fn appendix(&self) -> Appendix {
-        Appendix { further_cards: self.further_cards.clone() }
+        Appendix {
+            further_cards: self.further_cards.clone(),
+            recipients: typed_recipient::for_link(&self.details.recipients),
+        }
     }
 
     pub(super) fn with(mut self, appendix: Appendix) -> Basket {
-        self.further_cards = appendix.further_cards;
+        (self.further_cards, self.details.recipients) = (appendix.further_cards, appendix.recipients);
         self
     }
 
@@ -246,17 +263,11 @@ impl Basket {
         self.trip = hold.trip.clone().map(|trip| (trip.from_stop, trip.to_stop));
     }
 
-    /// Keeps each typed name with its seat, because a hold sorts its tickets.
+    /// Keeps each typed holder and recipient with its ticket, because a hold sorts its tickets.
     fn set_tickets(&mut self, tickets: Vec<Ticket>) {
-        if self.tickets != tickets && !self.tickets.is_empty() && !self.details.holders.is_empty() {
-            let holders = self.details.holders.drain(..);
-            let mut previous: Vec<_> = self.tickets.iter().zip(holders).collect();
-            for new in &tickets {
-                let is_same = |old: &Ticket| (old.section, old.seat) == (new.section, new.seat);
-                let at = previous.iter().position(|(old, _)| is_same(old));
-                let holder = at.map(|at| previous.remove(at).1);
-                self.details.holders.push(holder.unwrap_or_default());
-            }
+        if self.tickets != tickets && !self.tickets.is_empty() {
+            follow_tickets(&mut self.details.holders, &self.tickets, &tickets);
+            follow_tickets(&mut self.details.recipients, &self.tickets, &tickets);
         }
         self.tickets = tickets;
     }

@@ -141,6 +141,9 @@ fn edited(cx: &Context, basket: &Basket) -> Basket {
         if at < basket.details.holders.len() {
             basket.details.holders.remove(at);
         }
+        if at < basket.details.recipients.len() {
+            basket.details.recipients.remove(at);
+        }
     }
     let removed = cx.value(&basket.field("remove_code"));
     basket.codes.retain(|code| code != removed);

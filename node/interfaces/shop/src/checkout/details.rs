@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::typed_recipient::{self, Recipient};
 use crate::prelude::*;
 
 /// Maximum lengths in characters. Even at four bytes per character, they fit the engine's `TEXT_BYTES_MAX`.
@@ -23,6 +24,9 @@ pub struct Details {
     /// The organiser whose box for marketing is ticked. The link appends this too.
     #[serde(skip)]
     pub opt_in: Option<String>,
+    /// By the position of their gift cards. The link appends these too.
+    #[serde(skip)]
+    pub recipients: Vec<Recipient>,
 }
 
 /// The details for an invoice. They are empty if the buyer wants none.
@@ -61,6 +65,7 @@ impl Details {
             address: text(&format!("{prefix}address"), TEXT_BYTES_MAX),
             provider: text("provider", NAME_MAX),
             holders,
+            recipients: typed_recipient::read(cx, prefix),
             opt_in: crate::consents::posted(cx).map(|it| it.organiser),
             billing: Billing {
                 address: text("invoice_to", TEXT_BYTES_MAX),

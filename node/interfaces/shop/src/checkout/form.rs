@@ -346,7 +346,10 @@ impl Form<'_> {
     }
 
     fn holders(&self) -> Markup {
-        let Form { cx, basket, held, .. } = *self;
+        let Form { cx, basket, held, problems, .. } = *self;
+        if held.sale.offer.sells_gift_cards {
+            return super::recipients::fields(cx, basket, held, problems);
+        }
         let admissions = held.hold.tickets.iter().enumerate().filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
             @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }

@@ -9,7 +9,7 @@ use super::basket::Basket;
 use super::details::{DOCUMENT_MAX, Details, FormErrors, Holder, NAME_MAX};
 use super::methods::{BANK_TRANSFER, page_options};
 use super::state::HeldBasket;
-use super::{answers, change, limits};
+use super::{answers, change, limits, recipients};
 use crate::prelude::*;
 use crate::{sandbox, sign_in, voucher};
 
@@ -168,7 +168,7 @@ fn return_url(cx: &Context, basket: &Basket, order_id: &[u8]) -> String {
     let cuts: [fn(&mut Basket); 4] = [
         |_| {},
         |basket| basket.tickets.clear(),
-        |basket| (basket.details.holders, basket.answers) = Default::default(),
+        |basket| (basket.details.holders, basket.details.recipients, basket.answers) = Default::default(),
         |basket| basket.details = Details::default(),
     ];
     let mut shorter = basket.clone();
@@ -305,6 +305,7 @@ fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut Form
         invoice_to: billing.address.clone(),
         opt_in: crate::consents::posted(cx),
         vat_number: billing.vat_number.clone(),
+        gift_card_recipients: recipients::check(cx, basket, held, problems),
         answers: answers::questionnaire(cx, basket, held).check(cx, |field, error| problems.add(field, error)),
         ..Default::default()
     }

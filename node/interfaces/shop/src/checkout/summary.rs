@@ -203,7 +203,11 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
             }
             @if added_tax > 0 { (row(cx.t("checkout.tax"), added_tax)) }
             @for card in held.gift_cards.iter().filter(|it| it.amount > 0) { (row(cx.t("gift_card.name"), -card.amount)) }
-            @if held.credit > 0 && held.gift_cards.is_empty() { (row(cx.t(if held.hold.open_payment.is_some() || held.hold.basket.is_some() { "gift_card.or_voucher" } else { "checkout.voucher" }), -held.credit)) }
+            @if held.credit > 0 && held.gift_cards.is_empty() {
+                // The engine does not say which of them a started payment uses.
+                @let is_started = held.hold.open_payment.is_some() || held.hold.basket.is_some();
+                (row(cx.t(if is_started { "gift_card.or_voucher" } else { "checkout.voucher" }), -held.credit))
+            }
             (total)
         }
         @if price.tax > added_tax {

@@ -326,7 +326,8 @@ impl View<'_> {
         let (cx, order) = (self.cx, self.order);
         if !ticket.gift_card_code.is_empty() {
             let value = order.money(cx, ticket.gift_card_value);
-            return ticket_card::gift_card(cx, self.event, ticket, &value);
+            let recipient = order.details.gift_card_recipients.iter().find(|it| it.place == ticket_position(ticket));
+            return ticket_card::gift_card(cx, self.event, ticket, &value, recipient);
         }
         let actions = order.actions(ticket_position(ticket));
         let own_page = cx.url(order.link.ticket(ticket).path(cx));

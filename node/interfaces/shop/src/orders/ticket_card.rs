@@ -62,7 +62,13 @@ pub fn card(
     }
 }
 
-pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: &str) -> Markup {
+pub fn gift_card(
+    cx: &Context,
+    event: &api::Event,
+    ticket: &api::Ticket,
+    value: &str,
+    recipient: Option<&api::GiftCardRecipient>,
+) -> Markup {
     let (code, path) = (&ticket.gift_card_code, format!("/e/{}/gift-card", event.event_id));
     html! {
         article.ticket {
@@ -74,6 +80,16 @@ pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: 
             footer {
                 @if event.test_mode { p { (ui::badge(Tone::Warning, cx.t("gift_card.test"))) } }
                 p.center { b.code { (code) } }
+                @if let Some(to) = recipient {
+                    @if !to.message.is_empty() { p { q { (to.message) } } }
+                    p.small.no-print {
+                        @if to.sends_at_ms > now_ms() {
+                            (cx.tf("gift_card.to.scheduled", &[("email", &to.mail), ("date", &cx.date(to.sends_at_ms, &event.time_zone))]))
+                        } @else {
+                            (cx.tf("gift_card.to.sent", &[("email", &to.mail)]))
+                        }
+                    }
+                }
                 p.small { (cx.t("gift_card.use")) }
                 p.small.print-only { (cx.t("gift_card.title")) br; (cx.absolute_url(&path)) }
                 div.no-print {

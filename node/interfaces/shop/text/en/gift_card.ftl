@@ -28,6 +28,16 @@ shop-gift_card-blocked = This gift card is blocked. Please contact the organiser
 shop-gift_card-empty = This gift card is used up.
 shop-gift_card-in_use = This gift card's balance is reserved for another order. Pay for that order, or cancel it.
 shop-gift_card-not_here = A gift card cannot pay in another currency, or for other gift cards.
+shop-gift_card-to-title = Send as a gift (optional)
+shop-gift_card-to-hint = We email the card to its recipient, with your name and your message. You get its code too. Leave the fields empty to hand it over yourself.
+shop-gift_card-to-name = Recipient
+shop-gift_card-to-email = Recipient’s email address
+shop-gift_card-to-message = Message
+shop-gift_card-to-day = Delivery date
+shop-gift_card-to-day_hint = It is sent at 8 in the morning, in the organiser’s time zone. Without a date, it is sent as soon as you have paid.
+shop-gift_card-to-day_invalid = Choose a day from today to a year from now.
+shop-gift_card-to-scheduled = We will email it to { $email } on { $date }.
+shop-gift_card-to-sent = Sent to { $email }.
 
 ## The engine's error reasons. A placeholder is a name from the error's metadata.
 

@@ -30,6 +30,16 @@ shop-gift_card-blocked = Cette carte cadeau est bloquée. Veuillez contacter l�
 shop-gift_card-empty = Cette carte cadeau est épuisée.
 shop-gift_card-in_use = Le solde de cette carte cadeau est réservé pour une autre commande. Payez cette commande ou annulez-la.
 shop-gift_card-not_here = Une carte cadeau ne permet ni de payer dans une autre devise, ni d’acheter d’autres cartes cadeaux.
+shop-gift_card-to-title = Envoyer en cadeau (facultatif)
+shop-gift_card-to-hint = Nous envoyons la carte par e-mail à son destinataire, avec votre nom et votre message. Vous recevez aussi son code. Laissez les champs vides pour la remettre vous-même.
+shop-gift_card-to-name = Destinataire
+shop-gift_card-to-email = Adresse e-mail du destinataire
+shop-gift_card-to-message = Message
+shop-gift_card-to-day = Date d’envoi
+shop-gift_card-to-day_hint = L’envoi a lieu à 8 h, heure de l’organisateur. Sans date, il a lieu dès votre paiement.
+shop-gift_card-to-day_invalid = Choisissez un jour entre aujourd’hui et dans un an.
+shop-gift_card-to-scheduled = Nous l’enverrons à { $email } le { $date }.
+shop-gift_card-to-sent = Envoyée à { $email }.
 
 shop-refusal-GIFT_CARD_SPENT = Cette carte cadeau a été utilisée et ne peut donc pas être remboursée.
 shop-refusal-NOT_FOR_GIFT_CARDS = Cette opération n’est pas possible avec une carte cadeau. Veuillez contacter l’organisateur.

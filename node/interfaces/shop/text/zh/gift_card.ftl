@@ -28,6 +28,16 @@ shop-gift_card-blocked = 该礼品卡已冻结，请联系主办方。
 shop-gift_card-empty = 该礼品卡余额已用完。
 shop-gift_card-in_use = 该礼品卡的余额已为另一订单预留，请支付或取消该订单。
 shop-gift_card-not_here = 礼品卡不能用于其他币种，也不能购买礼品卡。
+shop-gift_card-to-title = 赠送给他人（选填）
+shop-gift_card-to-hint = 我们会将礼品卡连同您的姓名和留言通过邮件发给收礼人，您也会收到卡号。如需亲自赠送，请留空。
+shop-gift_card-to-name = 收礼人
+shop-gift_card-to-email = 收礼人邮箱
+shop-gift_card-to-message = 留言
+shop-gift_card-to-day = 发送日期
+shop-gift_card-to-day_hint = 将于主办方所在时区的上午 8 点发送。不填日期则在付款后立即发送。
+shop-gift_card-to-day_invalid = 请选择今天起一年内的日期。
+shop-gift_card-to-scheduled = 我们将于 { $date } 发送至 { $email }。
+shop-gift_card-to-sent = 已发送至 { $email }。
 
 shop-refusal-GIFT_CARD_SPENT = 该礼品卡已使用，无法退款。
 shop-refusal-NOT_FOR_GIFT_CARDS = 礼品卡不支持此操作，请联系主办方。

@@ -33,6 +33,16 @@ pub struct Person {
     pub opt_in: Option<OptIn>,
     /// The answers for one order or ticket, which have an envelope of their own. An empty list clears earlier answers.
     pub answers: Option<Vec<StoredAnswer>>,
+    /// Set for the recipient of a gift card.
+    pub greeting: Option<Greeting>,
+}
+
+/// What the buyer of a gift card has chosen for its recipient.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Greeting {
+    pub message: String,
+    /// The earliest time of the email, in Unix milliseconds.
+    pub sends_at_ms: u64,
 }
 
 /// A box for an organiser's marketing that a buyer has ticked.
@@ -67,6 +77,7 @@ impl Person {
             note,
             opt_in: _,
             answers: _,
+            greeting: _,
         } = self;
         [
             ("subject", subject),
@@ -89,6 +100,9 @@ impl Person {
 
     /// Returns the lowest log level at which all nodes can read these fields.
     pub fn level(&self) -> u32 {
+        if self.greeting.is_some() {
+            return Feature::GiftCardRecipients.level();
+        }
         let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..].iter().all(|(_, text)| text.is_empty())
             && self.opt_in.is_none()
             && self.answers.is_none();
@@ -122,7 +136,9 @@ impl Person {
             let name = format!("answer_{}", it.question_id);
             (name, format!("{}: {}", it.label, it.value))
         });
-        texts.chain(opt_in).chain(answers).collect()
+        let message = self.greeting.iter().filter(|it| !it.message.is_empty());
+        let message = message.map(|it| ("gift_card_message".to_owned(), it.message.clone()));
+        texts.chain(opt_in).chain(answers).chain(message).collect()
     }
 
     /// Returns the words by which the order search finds the person.
@@ -160,6 +176,7 @@ impl Person {
             note: hide(&self.note),
             opt_in: self.opt_in.as_ref().map(|_| OptIn { organiser: String::new(), wording: STARS.into() }),
             answers: self.answers.as_ref().map(|all| all.iter().map(mask_answer).collect()),
+            greeting: self.greeting.as_ref().map(|it| Greeting { message: hide(&it.message), ..*it }),
         }
     }
 
@@ -183,7 +200,7 @@ impl Person {
         let count = if Feature::ContactDetails.is_active_at(self.level()) { usize::MAX } else { LEVEL_2_FIELDS };
         let shared_note = note::encode(self);
         let mut texts = self.fields().map(|(_, text)| text);
-        // The last text also carries the opt-in or the answers.
+        // The last text also carries the opt-in, the answers or the greeting.
         let [.., last] = &mut texts;
         *last = &shared_note;
         for text in texts.into_iter().take(count) {

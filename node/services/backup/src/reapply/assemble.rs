@@ -13,7 +13,7 @@ use onsale_core::ticket::{Reissued, TicketNumber};
 use onsale_domain::event::policy::Policy;
 use onsale_domain::money::ledger::Account;
 use onsale_domain::orders::outbox::{OutboxEntry, OutboxTopic};
-use onsale_domain::orders::vault::Origin;
+use onsale_domain::orders::vault::{Origin, VaultEntry};
 use onsale_domain::sale::after_sale::{AfterSaleState, EventStatus};
 use onsale_domain::sale::state::SaleState;
 use onsale_map::CollectMap as _;
@@ -71,7 +71,8 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
 /// Adds the envelopes (encrypted personal data) that recorded orders and tickets refer to.
 fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
     let mut checkouts = missing_checkouts(versions, plan);
-    checkouts.extend(missing_answers(versions, plan));
+    checkouts.extend(missing_by_position(versions, plan, VaultEntry::answered));
+    checkouts.extend(missing_by_position(versions, plan, VaultEntry::addressed_card));
     let references = plan.records.values_mut().flat_map(Record::envelopes_mut).chain(&mut checkouts);
     let mut references: Vec<&mut u32> = references.filter(|number| **number >= FOREIGN).collect();
     let recorded = versions.recorded.state.vault.as_ref();
@@ -115,14 +116,18 @@ fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
     missing.collect()
 }
 
-/// Returns references to the later answers of reinstated orders, except those that were set since the restore.
-fn missing_answers(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
+/// Returns references to the later answers or gift card recipients of reinstated orders, except those that were set
+/// since the restore. `position` returns the order and the position of an entry of that kind.
+fn missing_by_position(
+    versions: &Versions<'_>,
+    plan: &Plan,
+    position: fn(&VaultEntry) -> Option<(OrderId, u16)>,
+) -> Vec<u32> {
     let base = versions.base.state.vault.as_ref();
     let later = |state: &SaleState| {
         let entries = (FOREIGN..).zip(state.vault.iter().flat_map(|it| &it.kept));
         let entries = entries.skip(base.map_or(0, |it| it.kept.len()));
-        let answers = entries.filter_map(|(number, it)| Some((it.as_ref()?.answered()?, number)));
-        answers.collect_map()
+        entries.filter_map(|(number, it)| Some((position(it.as_ref()?)?, number))).collect_map()
     };
     let current = later(versions.current.state);
     let mut missing = later(versions.recorded.state);

@@ -56,6 +56,11 @@ pub struct Facts {
     pub season: SeasonFacts,
     /// The code and value of each ticket that is a gift card.
     pub gift_cards: BTreeMap<TicketNumber, (String, i64)>,
+    /// The currency of those values, because a card's recipient has no `Bill`.
+    pub gift_card_currency: String,
+    /// The buyer, if the message brings a gift card to its recipient. The name is empty until `Facts::decrypt`.
+    pub encrypted_card_giver: Option<Arc<Envelope>>,
+    pub card_giver: String,
     /// Whether the order's voucher is a gift card, which can be spent in other events.
     pub uses_gift_card: bool,
     /// The code of the card that was issued for the order's refunds.
@@ -210,6 +215,7 @@ impl Occasion {
     pub(crate) fn email_only_kind(&self) -> Option<&'static str> {
         match self {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
+            Occasion::Issued(IssueReason::GiftCard) => Some("gift_card.sent"),
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
             Occasion::Renewal(..) => Some("season.renewal_offered"),
             Occasion::MembershipEnding { .. } => Some("membership.ending"),
@@ -293,6 +299,7 @@ impl Facts {
                 let (_, ends_ms) = *sale.product_of_ticket(&sale.ticket(card.number).ok()?).periods.last()?;
                 (Occasion::MembershipEnding { ends_ms }, Some(place))
             }
+            OutboxTopic::GiftCardSent { place } => (Occasion::Issued(IssueReason::GiftCard), Some(place)),
             OutboxTopic::HolderNamed { place } => (Occasion::Issued(IssueReason::Named), Some(place)),
             OutboxTopic::GiftCameBack { place } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
@@ -334,6 +341,7 @@ impl Facts {
         }
         match facts.occasion {
             Occasion::SlowPayment(_) => facts.is_section_cancelled = status != EventStatus::Cancelled,
+            Occasion::Issued(IssueReason::GiftCard) => facts.encrypted_card_giver = sale.contact(order()?.id).cloned(),
             Occasion::Reversal(..) | Occasion::GiftCancelled => {
                 facts.add_cancelled_sections(sale, order()?.id, entry.at_ms);
             }
@@ -364,6 +372,9 @@ impl Facts {
             let person = decryptor.decrypt(contact.as_ref())?;
             *giver = if person.name.is_empty() { person.mail } else { person.name };
         }
+        if let Some(giver) = &self.encrypted_card_giver {
+            self.card_giver = decryptor.decrypt(Some(giver))?.name;
+        }
         for ticket in &mut self.tickets {
             ticket.holder = decryptor.decrypt(ticket.encrypted_holder.as_ref())?.name;
         }
@@ -385,6 +396,11 @@ impl Facts {
         self.has_slots = self.own_starts_ms.iter().any(|(section, _)| has_slot(*section));
         let card = |it: &TicketFacts| Some((it.ticket.number, sale.sold_gift_card(&it.ticket)?));
         self.gift_cards = tickets.iter().filter_map(card).collect();
+        if !self.gift_cards.is_empty()
+            && let Some(priced) = sale.price_of_order(order.id)
+        {
+            self.gift_card_currency.clone_from(&priced.price_list.list.currency);
+        }
         self.uses_gift_card = sale.uses_gift_card(order.id);
         self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|(code, _)| code);
         let all_count = tickets.len();

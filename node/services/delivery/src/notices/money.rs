@@ -12,7 +12,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn currency(&self) -> &str {
-        self.bill().map_or("", |bill| &bill.currency)
+        self.bill().map_or(&self.facts.gift_card_currency, |bill| &bill.currency)
     }
 
     pub(super) fn amount(&self, amount: i64) -> String {

@@ -1,7 +1,7 @@
 //! Validates the contact and ticket holders sent with a payment. They reach the sale in a separate command.
 
-use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::NewAnswer;
+use onsale_api::privacy::{Greeting, Person};
 use onsale_core::check_in::normalize_name;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::orders::Deal;
@@ -14,6 +14,8 @@ use super::{CommandBuffers, Refused, ToRecord, Violations};
 
 /// Leaves room for the header in a record of 64 KiB.
 const BODY_BYTES_MAX: usize = 60_000;
+const CARD_RECIPIENTS_MAX: usize = 10;
+const MESSAGE_CHARS_MAX: usize = 300;
 
 /// The contents of a `DescribeCheckout` command, before encryption.
 pub struct Checkout {
@@ -21,7 +23,7 @@ pub struct Checkout {
     pub order: OrderId,
     pub hold: Option<HoldId>,
     pub contact: Option<Person>,
-    /// The ticket holders, followed by any answers that are already checked.
+    /// The ticket holders and the recipients of gift cards, followed by any answers that are already checked.
     pub holders: Vec<(u16, Person)>,
     /// The answers that have yet to be checked against the event's questions.
     pub answers: Vec<NewAnswer>,
@@ -40,10 +42,11 @@ impl Checkout {
     ) -> Result<Option<Checkout>, Refused> {
         let mut contact = contact.cloned();
         let answers = contact.as_mut().map(|it| std::mem::take(&mut it.answers));
+        let recipients = contact.as_mut().map(|it| std::mem::take(&mut it.gift_card_recipients)).unwrap_or_default();
         let (contact, answers) = (contact.as_ref(), answers.unwrap_or_default());
         // Treat an empty contact as absent, so that it does not replace the contact that an exchange inherits.
         let contact = contact.filter(|contact| **contact != pb::Contact::default());
-        if contact.is_none() && holders.is_empty() && answers.is_empty() {
+        if contact.is_none() && holders.is_empty() && answers.is_empty() && recipients.is_empty() {
             return Ok(None);
         }
         let (mut violations, mut buffers) = (Violations::default(), CommandBuffers::default());
@@ -55,7 +58,12 @@ impl Checkout {
             order,
             hold,
             contact: contact.map(|contact| violations.contact(&format!("{prefix}contact"), contact)),
-            holders: violations.holders(&format!("{prefix}holders"), holders, tickets),
+            holders: {
+                let mut people = violations.holders(&format!("{prefix}holders"), holders, tickets);
+                let language = contact.map_or("", |it| it.language.as_str());
+                people.extend(violations.card_recipients(prefix, &recipients, language));
+                people
+            },
             answers: answers.into_iter().filter(|it| !it.value.trim().is_empty()).map(NewAnswer::from).collect(),
             group: 0,
         });
@@ -115,6 +123,47 @@ impl Violations {
             holders.push((place, person));
         }
         holders
+    }
+
+    /// Reads the recipients of gift cards, each with its card's index in the order. They get the buyer's language.
+    fn card_recipients(
+        &mut self,
+        prefix: &str,
+        entries: &[pb::GiftCardRecipient],
+        language: &str,
+    ) -> Vec<(u16, Person)> {
+        let mut recipients: Vec<(u16, Person)> = Vec::new();
+        if entries.len() > CARD_RECIPIENTS_MAX {
+            let reason = format!("must have at most {CARD_RECIPIENTS_MAX} entries");
+            self.add(&format!("{prefix}contact.gift_card_recipients"), reason);
+            return recipients;
+        }
+        for (at, entry) in entries.iter().enumerate() {
+            let field = |name: &str| format!("{prefix}contact.gift_card_recipients[{at}].{name}");
+            let place = self.ticket_index(&field("place"), entry.place);
+            if recipients.iter().any(|(taken, _)| *taken == place) {
+                self.add(&field("place"), "must be a card of the order that has no other recipient");
+            }
+            let message = entry.message.trim();
+            if message.chars().count() > MESSAGE_CHARS_MAX || message.contains(onsale_units::text::is_forbidden) {
+                self.add(&field("message"), format!("must be one line of at most {MESSAGE_CHARS_MAX} characters"));
+            }
+            let person = Person {
+                name: self.text_line(&field("name"), &entry.name),
+                mail: self.text_line(&field("mail"), &entry.mail),
+                language: language.trim().into(),
+                greeting: Some(Greeting { message: message.into(), sends_at_ms: entry.sends_at_ms }),
+                ..Person::default()
+            };
+            if person.mail.is_empty() {
+                self.add(&field("mail"), "is required");
+            }
+            for (name, error) in person.errors() {
+                self.add(&field(name), error);
+            }
+            recipients.push((place, person));
+        }
+        recipients
     }
 }
 

@@ -96,7 +96,11 @@ impl Violations {
             buyer_check: _,
             opt_in,
             answers,
+            gift_card_recipients,
         } = contact;
+        if !gift_card_recipients.is_empty() {
+            self.add(&format!("{field}.gift_card_recipients"), "are accepted only with a payment");
+        }
         if !answers.is_empty() {
             let reason = "are accepted only with a payment. Send them with SetAnswers";
             self.add(&format!("{field}.answers"), reason);
@@ -125,6 +129,7 @@ impl Violations {
             note: String::new(),
             opt_in: opt_in.as_ref().map(|it| OptIn { organiser: it.organiser.clone(), wording: it.wording.clone() }),
             answers: None,
+            greeting: None,
         }
     }
 

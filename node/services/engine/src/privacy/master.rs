@@ -332,6 +332,7 @@ impl MasterKeys {
             document: tag(Field::Document, &person.document),
             words: self.with_folded(event_id, person, words),
             answers_at: None,
+            sends_at_ms: person.greeting.as_ref().map(|it| it.sends_at_ms),
         }
     }
 

@@ -1,12 +1,13 @@
-//! The stored form of a person's note, opt-in and answers, which share the last text of an envelope.
+//! The stored form of a person's note, opt-in, answers and greeting, which share the last text of an envelope.
 //!
 //! An envelope has only one of them. A control character at the start says which, and separates the parts.
 
-use super::{OptIn, Person};
+use super::{Greeting, OptIn, Person};
 use crate::privacy::answers::StoredAnswer;
 
 const ANSWERS: char = '\u{1f}';
 const OPT_IN: char = '\u{1e}';
+const GREETING: char = '\u{1d}';
 
 /// Leaves out any control character that would change how the text is read back.
 pub(super) fn encode(person: &Person) -> String {
@@ -22,12 +23,14 @@ pub(super) fn encode(person: &Person) -> String {
     } else if let Some(OptIn { organiser, wording }) = &person.opt_in {
         let [organiser, wording] = [organiser, wording].map(|part| part.replace(OPT_IN, ""));
         format!("{OPT_IN}{organiser}{OPT_IN}{wording}")
+    } else if let Some(Greeting { message, sends_at_ms }) = &person.greeting {
+        format!("{GREETING}{sends_at_ms}{GREETING}{message}")
     } else {
-        person.note.trim_start_matches([ANSWERS, OPT_IN]).to_owned()
+        person.note.trim_start_matches([ANSWERS, OPT_IN, GREETING]).to_owned()
     }
 }
 
-/// Returns a person with only a note, an opt-in or answers.
+/// Returns a person with only a note, an opt-in, answers or a greeting.
 pub(super) fn decode(text: String) -> Person {
     let mut person = Person::default();
     if let Some(parts) = text.strip_prefix(ANSWERS) {
@@ -45,6 +48,11 @@ pub(super) fn decode(text: String) -> Person {
         && let Some((organiser, wording)) = parts.rsplit_once(OPT_IN)
     {
         person.opt_in = Some(OptIn { organiser: organiser.into(), wording: wording.into() });
+    } else if let Some(parts) = text.strip_prefix(GREETING)
+        && let Some((time, message)) = parts.split_once(GREETING)
+        && let Ok(sends_at_ms) = time.parse()
+    {
+        person.greeting = Some(Greeting { message: message.into(), sends_at_ms });
     } else {
         person.note = text;
     }
@@ -84,6 +92,16 @@ mod tests {
             let bytes = [&[0; 40], last_text].concat();
             assert_eq!(person.to_bytes(), bytes);
             assert!(Person::from_bytes(&bytes) == Some(person));
+        }
+    }
+
+    #[test]
+    fn greeting_is_stored_exported_and_masked() {
+        let greeting = Some(Greeting { message: "Enjoy\x1d!".into(), sends_at_ms: 7 });
+        let person = Person { greeting, ..Person::default() };
+        assert!(Person::from_bytes(&person.to_bytes()) == Some(person.clone()));
+        for (person, text) in [(person.masked(), "***"), (person, "Enjoy\x1d!")] {
+            assert_eq!(person.non_empty_fields::<Vec<_>>(), [("gift_card_message".to_owned(), text.to_owned())]);
         }
     }
 

@@ -251,6 +251,54 @@ fn reinstated_checkout_gets_all_of_its_cards_back() {
 }
 
 #[test]
+fn recipient_gets_one_email_when_it_is_due_unless_refunded_or_erased() {
+    use onsale_domain::orders::outbox::OutboxTopic;
+    use onsale_domain::orders::vault::{Envelope, Tags};
+
+    const DUE_MS: u64 = START_MS + 86_400_000;
+    let (seller, order) = (SaleId(1), OrderId(1));
+    let tags = Tags { mail: 9, sends_at_ms: Some(DUE_MS), ..Tags::default() };
+    let recipient = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![2], fingerprint: 3, tags });
+    let describe = |id: u128| Service::DescribeCheckout {
+        order: OrderId(id),
+        hold: Some(HoldId(id)),
+        contact: None,
+        holders: vec![(0, Arc::clone(&recipient))],
+        group: 0,
+    };
+    let mut bought = Theatre::new();
+    bought.send(SaleId(2), hold(2, 0)).unwrap();
+    assert_eq!(bought.send(SaleId(2), describe(2)), Err(Rejection::NotForGiftCards));
+    bought.send(seller, hold(1, 0)).unwrap();
+    bought.send(seller, describe(1)).unwrap();
+    bought.send(seller, Command::StartPayment { hold: HoldId(1), order, provider: charge().provider }).unwrap();
+    bought.pay(seller, 50);
+
+    // Restarts the event, sweeps twice at this time, and counts the emails that have an addressee.
+    let emails = |theatre: &mut Theatre, at_ms: u64| {
+        let mut sale = Sale::restore(theatre.sales[&seller].export()).unwrap();
+        advance_clock(&mut sale, at_ms);
+        run(&mut sale, Service::SweepOrders);
+        run(&mut sale, Service::SweepOrders);
+        let entries = (0..sale.outbox_len()).filter_map(|number| sale.outbox_entry(number));
+        let count = entries
+            .filter(|it| it.topic == OutboxTopic::GiftCardSent { place: 0 } && sale.guest(*it).is_some())
+            .count();
+        theatre.sales.insert(seller, sale);
+        count
+    };
+    let (mut refunded, mut erased) = (bought.clone(), bought.clone());
+    assert!(bought.sales[&seller].is_sweep_due(DUE_MS));
+    assert_eq!([DUE_MS - 1, DUE_MS, DUE_MS + 1].map(|at_ms| emails(&mut bought, at_ms)), [0, 1, 1]);
+    refunded.refund(seller).unwrap();
+    assert_eq!(emails(&mut refunded, DUE_MS), 0);
+    let numbers = Vec::from_iter(erased.sales[&seller].vault().tagged(9, 0));
+    erased.send(seller, Service::EraseEnvelopes { numbers }).unwrap();
+    assert!(!erased.sales[&seller].is_sweep_due(DUE_MS));
+    assert_eq!(emails(&mut erased, DUE_MS), 0);
+}
+
+#[test]
 fn reservation_keeps_others_out_until_its_hold_expires() {
     let mut theatre = Theatre::with_card();
     theatre.spend(SaleId(2), 25).unwrap();
