@@ -71,9 +71,12 @@ fn card(d: &Draw<'_>) -> Option<CardView> {
 
 /// Reserves one or two cards, and returns the first.
 pub(crate) fn reserve(d: &Draw<'_>, hold: HoldId, order: OrderId, amount_max: i64) -> Option<CardKey> {
-    let (organiser, [first, second]) = (fixture::organiser(), [card(d)?.key, card(d)?.key]);
-    // Two different cards share the amount.
-    let further = Vec::from_iter((first != second && d.sale.has(Feature::SeveralGiftCards)).then_some((second, 200)));
+    let (organiser, first) = (fixture::organiser(), card(d)?.key);
+    // For some holds, the newest other card that can pay shares the amount. Choosing it takes no random number.
+    let is_shared = hold.0.is_multiple_of(3) && d.sale.has(Feature::SeveralGiftCards);
+    let can_pay = |it: &CardView| it.key != first && !it.is_blocked && !it.is_disputed() && it.available() >= 200;
+    let second = LIST.run(d.organiser()?.1).cards.into_iter().take(3).find(can_pay).filter(|_| is_shared);
+    let further = Vec::from_iter(second.map(|it| (it.key, 200)));
     let amount_max = amount_max - further.iter().map(|(_, amount)| amount).sum::<i64>();
     d.send(Service::ReserveGiftCard { hold, order, organiser, card: first, amount_max, further })?;
     Some(first)
