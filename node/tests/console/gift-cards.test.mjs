@@ -59,13 +59,13 @@ test("a gift card is bought online, and pays in parts for other events", async (
   await shop.locator('input[aria-label*="€50"]').fill("1");
   await shop.click("#continue");
   await shop.fill("[name=to_email0]", "friend@buyer.example");
-  await shop.fill("[name=to_message0]", "Enjoy <b>the show</b>");
+  await shop.fill("[name=to_message0]", "Enjoy <b>the show</b> at win.example");
   await pay(shop, /50\.00/);
   await picture(shop, "gift-cards-order");
   const [code] = CODE.exec(await shop.innerText("main"));
   assert.doesNotMatch((await cluster.email(EMAIL, new RegExp(code))).all, /at the entrance/);
   const present = (await cluster.email("friend@buyer.example", new RegExp(code))).all;
-  assert.match(present, /Enjoy &lt;b&gt;the show/);
+  assert.match(present, /Enjoy <b>the show<\/b> at win\. example/);
   assert.doesNotMatch(present, /\/o\//);
   await shop.getByText("Sent to friend@buyer.example").waitFor();
   await press(shop, "Check balance");

@@ -5,6 +5,7 @@
 
 mod display;
 mod letters;
+mod links;
 mod names;
 pub mod person;
 
@@ -13,6 +14,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 pub use self::display::{is_forbidden, is_unsafe, safe_json, safe_line, safe_lines};
+pub use self::links::without_links;
 pub use self::names::{Names, find, same, same_in_order};
 
 /// Returns a text without its case, accents, width, spaces, punctuation and invisible characters.

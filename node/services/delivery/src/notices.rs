@@ -19,6 +19,7 @@ use onsale_post::{
     Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod, TicketOutcome,
 };
 use onsale_tickets::TicketId;
+use onsale_units::text::without_links;
 
 use self::facts::{Facts, Occasion, TypeNames};
 use crate::context::RenderContext;
@@ -91,7 +92,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     }
     let mut notice = Notice {
         to: if format.is_sms() { to.phone.clone() } else { to.mail.clone() },
-        name: to.name.clone(),
+        name: if to.greeting.is_some() { without_links(&to.name) } else { to.name.clone() },
         language: to.language.clone(),
         event: performance.title(tag).to_owned(),
         order: match (&facts.occasion, purchase) {
@@ -251,8 +252,11 @@ impl Writer<'_> {
         let Some(greeting) = &to.greeting else {
             return Vec::new();
         };
-        let sentence =
-            |key: &str, name: &str, value: &str| (!value.is_empty()).then(|| self.language.fill(key, &[(name, value)]));
+        // The buyer chooses both the words and the address, and the email goes out in the organiser's name.
+        let sentence = |key: &str, name: &str, value: &str| {
+            let value = without_links(value);
+            (!value.is_empty()).then(|| self.language.fill(key, &[(name, value.as_str())]))
+        };
         let giver = sentence("gift_card_received.giver", "giver", &self.facts.card_giver);
         Vec::from_iter(giver.into_iter().chain(sentence("gift_card_received.message", "text", &greeting.message)))
     }
