@@ -103,7 +103,7 @@ declare namespace Seating {
   /** What the shop embeds in the page for the prices. */
   interface Offer {
     categories: { name: string; color: string; closed: boolean; price: Price | null }[];
-    money: { pattern: string; locale: string; decimals: number };
+    money: { pattern: string; locale: string; currency: string; decimals: number };
     max: number;
     texts: Record<string, string>;
   }

@@ -24,6 +24,19 @@ function pattern(tag, amount) {
   return parts.map((part) => ({ currency: "¤", integer: "#" })[part.type] ?? part.value).join("");
 }
 
+/** Returns a separator of amounts of money, or nothing if it is that of other numbers. */
+function separator(tag, type) {
+  const find = (options) =>
+    new Intl.NumberFormat(tag, options).formatToParts(1234567.5).find((part) => part.type === type)?.value ?? "";
+  const own = find({ style: "currency", currency: "GBP" });
+  // Cape Verde's "separator" is the symbol of its own currency.
+  return own === find({}) || own === "$" ? "" : own;
+}
+
+const hasNoDecimals = (currency) =>
+  new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits === 0;
+const wholeCurrencies = currencies.filter(hasNoDecimals).join(" ");
+
 function describe(tag) {
   const locale = new Intl.Locale(tag);
   const name = new Intl.DisplayNames(tag, { type: "language" }).of(locale.language);
@@ -32,6 +45,9 @@ function describe(tag) {
     direction: /^(Adlm|Arab|Hebr|Nkoo|Syrc|Thaa)$/.test(locale.maximize().script) ? "rtl" : "ltr",
     positive: pattern(tag, 1),
     negative: pattern(tag, -1),
+    decimal: separator(tag, "decimal"),
+    group: separator(tag, "group"),
+    whole: wholeCurrencies,
     ...Object.fromEntries(currencies.map((code) => [code, symbol(tag, code)])),
   };
 }

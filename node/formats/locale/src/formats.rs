@@ -116,7 +116,7 @@ impl Formats {
         }
         let symbol = self.entries.get(currency).copied().unwrap_or(currency);
         let pattern = self.entries[if minor < 0 { "negative" } else { "positive" }];
-        let mut amount = self.write_decimal(minor.unsigned_abs().into(), decimals);
+        let mut amount = self.write_amount(minor.unsigned_abs(), currency, decimals);
         // A sign may touch the digits, but a word may not.
         let is_word = |c: char| c.is_alphabetic() || c == '.';
         if pattern.contains("¤#") && symbol.ends_with(is_word) {
@@ -125,6 +125,28 @@ impl Formats {
             amount.push_str(NO_BREAK_SPACE);
         }
         common_spaces(&pattern.replace('#', &amount).replace('¤', symbol))
+    }
+
+    /// Writes the digits of an amount. A currency whose coins are out of use shows a fraction only if it has one.
+    fn write_amount(&self, minor: u64, currency: &str, decimals: u32) -> String {
+        let is_usually_whole = self.entries["whole"].split(' ').any(|it| it == currency);
+        let (minor, decimals) = match 10_u64.checked_pow(decimals) {
+            Some(unit) if is_usually_whole && minor.is_multiple_of(unit) => (minor / unit, 0),
+            _ => (minor, decimals),
+        };
+        let number = self.write_decimal(minor.into(), decimals);
+        // Some locales have other separators for money than for numbers.
+        let point = number.rfind(|c: char| !c.is_numeric()).filter(|_| decimals > 0);
+        let mut amount = String::new();
+        for (at, character) in number.char_indices() {
+            let separator = self.entries[if Some(at) == point { "decimal" } else { "group" }];
+            if character.is_numeric() || separator.is_empty() {
+                amount.push(character);
+            } else {
+                amount.push_str(separator);
+            }
+        }
+        amount
     }
 
     fn write_date(&self, style: DateStyle, at: DateTime) -> Option<String> {

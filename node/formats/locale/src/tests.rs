@@ -98,6 +98,10 @@ fn money_is_exact_in_any_locale() {
         ("ja", 5000, "JPY", 0, "￥5,000"),
         ("hi", 12_345_600, "INR", 2, "₹1,23,456.00"),
         ("es-MX", 150, "MXN", 2, "$1.50"),
+        ("en", 450_000, "HUF", 2, "HUF_4,500"),
+        ("en", 450_050, "HUF", 2, "HUF_4,500.50"),
+        ("fr-CH", 13_660, "CHF", 2, "136.60_CHF"),
+        ("de-AT", 113_660, "EUR", 2, "€_1.136,60"),
         ("qqq", 150, "EUR", 2, "€1.50"),
     ] {
         assert_eq!(language(tag).money(minor, currency, decimals).replace('\u{a0}', "_"), expected);

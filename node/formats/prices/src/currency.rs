@@ -37,3 +37,15 @@ impl Currency {
             .then(|| onsale_units::message!("terms.step", self.format_amount(amount), self.format_amount(self.step)))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::PriceList;
+
+    #[test]
+    fn only_a_stored_list_may_have_a_withdrawn_currency() {
+        let text = "currency = 'BGN'\ntype = { id = 'adult' }\nprices = { Any = 50 }";
+        assert_eq!(PriceList::read_stored(text, |_| None).unwrap().list.decimals, 2);
+        assert!(PriceList::read(text, |_| None).is_err_and(|errors| errors.join("; ").into_text().contains("use EUR")));
+    }
+}

@@ -143,6 +143,10 @@ fn currency(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Currency {
         if found.is_none() {
             reader.error(value.span(), format!("{code:?} is not a valid currency: use an ISO 4217 code like EUR"));
         }
+        let successor = found.as_ref().and_then(|it| onsale_units::currency::successor(&it.code));
+        if let Some(successor) = successor.filter(|_| !reader.is_stored()) {
+            reader.error(value.span(), format!("{code:?} has been withdrawn from ISO 4217: use {successor}"));
+        }
         found
     });
     let mut currency = found.unwrap_or(Currency { code: "EUR".into(), exponent: 2, step: 1 });

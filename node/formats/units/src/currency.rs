@@ -2,6 +2,14 @@
 
 pub mod signs;
 
+/// The codes that have left the standard since a release accepted them, each with its successor.
+const WITHDRAWN: [(&str, &str); 1] = [("BGN", "EUR")];
+
+/// Returns the currency that has replaced a withdrawn one. Stored amounts keep the old one, but new prices cannot.
+pub fn successor(code: &str) -> Option<&'static str> {
+    WITHDRAWN.iter().find(|(old, _)| *old == code).map(|(_, new)| *new)
+}
+
 /// Returns the number of decimals of an upper-case currency code, or `None` if the code is unknown.
 pub fn exponent(code: &str) -> Option<u32> {
     match code.as_bytes() {
@@ -17,9 +25,8 @@ pub fn exponent(code: &str) -> Option<u32> {
         | b"NOK" | b"NPR" | b"NZD" | b"PAB" | b"PEN" | b"PGK" | b"PHP" | b"PKR" | b"PLN" | b"QAR" | b"RON" | b"RSD"
         | b"RUB" | b"SAR" | b"SBD" | b"SCR" | b"SDG" | b"SEK" | b"SGD" | b"SHP" | b"SLE" | b"SOS" | b"SRD" | b"SSP"
         | b"STN" | b"SVC" | b"SYP" | b"SZL" | b"THB" | b"TJS" | b"TMT" | b"TOP" | b"TRY" | b"TTD" | b"TWD" | b"TZS"
-        | b"UAH" | b"USD" | b"UYU" | b"UZS" | b"VES" | b"WST" | b"XCD" | b"XCG" | b"YER" | b"ZAR" | b"ZMW" | b"ZWG" => {
-            Some(2)
-        }
+        | b"UAH" | b"USD" | b"UYU" | b"UZS" | b"VED" | b"VES" | b"WST" | b"XCD" | b"XCG" | b"YER" | b"ZAR" | b"ZMW"
+        | b"ZWG" => Some(2),
         b"BHD" | b"IQD" | b"JOD" | b"KWD" | b"LYD" | b"OMR" | b"TND" => Some(3),
         _ => None,
     }
@@ -27,7 +34,12 @@ pub fn exponent(code: &str) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    use super::exponent;
+    use super::{exponent, successor};
+
+    #[test]
+    fn withdrawn_currency_keeps_its_minor_units() {
+        assert_eq!((exponent("BGN"), successor("BGN"), successor("EUR")), (Some(2), Some("EUR"), None));
+    }
 
     #[test]
     fn only_listed_codes_have_an_exponent() {

@@ -119,9 +119,11 @@ export const percent = (share) =>
  * @param {{currency: string, decimals: number}} of
  */
 export function money(minor, { currency, decimals }) {
-  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  // A whole amount has its currency's usual decimals, which are none for the forint.
+  const isUsual = Boolean(currency) && decimals > 0 && minor % 10 ** decimals === 0;
+  const digits = isUsual ? {} : { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
   const formatter = cachedFormatter(
-    currency + decimals,
+    currency + (isUsual ? "" : decimals),
     () => new Intl.NumberFormat(locale, currency ? { style: "currency", currency, ...digits } : digits),
   );
   return formatter.format(minor / 10 ** decimals);

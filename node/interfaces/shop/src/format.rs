@@ -18,8 +18,8 @@ impl Context {
     /// Returns a pattern for scripts, such as `€{amount}`, because browsers differ in their currency symbols.
     pub(crate) fn script_money(&self, currency: &str, decimals: u32) -> serde_json::Value {
         let language = self.language().locale();
-        let pattern = language.money(1, currency, decimals).replacen(&language.decimal(1, decimals), "{amount}", 1);
-        serde_json::json!({ "pattern": pattern, "locale": language.tag(), "decimals": decimals })
+        let pattern = language.money(1, currency, 0).replacen(&language.number(1), "{amount}", 1);
+        serde_json::json!({ "pattern": pattern, "locale": language.tag(), "currency": currency, "decimals": decimals })
     }
 
     pub fn count(&self, n: u64) -> String {

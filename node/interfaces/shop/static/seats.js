@@ -27,11 +27,19 @@ export function element(tag, properties, ...children) {
   return created;
 }
 
-const { pattern, locale, decimals } = offer.money;
-const amounts = new Intl.NumberFormat(locale, { minimumFractionDigits: decimals });
+const { pattern, locale, currency, decimals } = offer.money;
+/** @type {Intl.NumberFormatOptions} */
+const style = currency ? { style: "currency", currency } : { minimumFractionDigits: decimals };
+const usual = new Intl.NumberFormat(locale, style);
+const exact = new Intl.NumberFormat(locale, { ...style, minimumFractionDigits: decimals });
 /** @param {number} amount In minor units; not finite if there is no price. */
-export const money = (amount) =>
-  Number.isFinite(amount) ? fill(pattern, { amount: amounts.format(amount / 10 ** decimals) }) : "";
+export function money(amount) {
+  if (!Number.isFinite(amount)) return "";
+  const value = amount / 10 ** decimals;
+  const parts = (Number.isInteger(value) ? usual : exact).formatToParts(value);
+  const digits = parts.filter(({ type }) => type !== "currency" && type !== "literal");
+  return fill(pattern, { amount: digits.map((part) => part.value).join("") });
+}
 
 /**
  * Returns the all-in price of one ticket, or NaN.
