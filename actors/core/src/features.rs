@@ -150,6 +150,7 @@ features! {
     5 EmptyConditions "An empty condition in a stored price list, such as `codes = []`, matches nobody.";
     5 PartialDisputes "A dispute that is lost in part leaves used and final tickets valid, and the rest of their payment is kept.";
     5 ProviderComparison "Payments are compared with their providers, which supply lost refunds and Connect fees.";
+    5 StructuredInvoices "A new invoice names its products, their days and discounts, and leaves the number to an invoicing service.";
     5 OrganiserTax "The tax on an organiser's sales is part of its payout, and closed periods keep theirs.";
     5 OrganiserCountry "An organiser's profile can name its country.";
     5 AcceptedTerms "A profile keeps its earlier terms of sale, for the confirmations of those who accepted them.";

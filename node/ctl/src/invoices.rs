@@ -38,6 +38,15 @@ pub enum Verb {
         #[command(flatten)]
         owner: Owner,
     },
+    /// Download a structured invoice or credit note as UBL.
+    Xml {
+        /// Invoice ID, from `invoices list`.
+        invoice_id: String,
+        /// The file to write.
+        file: PathBuf,
+        #[command(flatten)]
+        owner: Owner,
+    },
     /// Set the reason that later invoices give for a tax rate of 0%.
     ZeroRateReason {
         /// One sentence, such as the law that exempts the seller.
@@ -94,6 +103,9 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         }
         Verb::Pdf { invoice_id, file, owner } => {
             save(&client.bytes(&api::PrintInvoice { invoice_id, query: owner.query() })?, &file)
+        }
+        Verb::Xml { invoice_id, file, owner } => {
+            save(&client.bytes(&api::GetInvoiceXml { invoice_id, query: owner.query() })?, &file)
         }
         Verb::ZeroRateReason { reason, owner } => {
             let set = api::SetInvoiceSettings {

@@ -126,6 +126,27 @@ fn second_sale_renews_a_card_and_the_shop_reads_its_terms() {
 }
 
 #[test]
+fn invoice_and_credit_note_name_the_membership_and_its_period() {
+    let node = &TestNode::start();
+    let seller = r#"{"name": "Opera", "address": "1 Old Street", "vat_number": "DE111111111"}"#;
+    node.put("/v1/profile?organiser=Opera", seller);
+    let plan = add_plan(node);
+    let order = format!("/v1/events/{plan}/orders/{}", join(node, plan).0);
+    let last_day = text(&node.get(&format!("/v1/events/{plan}/members"))["members"][0]["valid_until"]);
+    node.call_ok("PATCH", &format!("{order}/contact"), r#"{"billing_address": "Firm, 2 High Street"}"#);
+    node.get(&format!("{order}/invoices"));
+    node.post(&format!("{order}/refund"), r#"{"reason": "moved"}"#);
+
+    let listed = node.get(&format!("{order}/invoices"));
+    for (index, root) in ["<Invoice ", "<CreditNote "].into_iter().enumerate() {
+        let id = text(&listed["invoices"][index]["invoice_id"]);
+        let xml = node.call("GET", &format!("{order}/invoices/{id}/xml"), "").text();
+        assert!(xml.contains(root) && xml.contains("<cbc:Name>Membership ("), "{xml}");
+        assert!(xml.contains(&format!("<cbc:EndDate>{last_day}<")), "{xml}");
+    }
+}
+
+#[test]
 fn imported_members_follow_their_customers() {
     let node = &TestNode::start();
     let (plan, event) = (add_plan(node), node.add_event(OPERA));

@@ -64,7 +64,9 @@ test("invoices", async (t) => {
   await buyer.getByText("Exempt cultural service").waitFor();
   await inspect(buyer, "invoices-document");
   const pdf = await download(buyer, "Download PDF");
-  assert.match(pdf, /^%PDF/);
+  assert.match(pdf, /^%PDF.*factur-x\.xml/s);
+  const xml = await download(buyer, "Download e-invoice");
+  assert.match(xml, /<cbc:ID>INV-00001<.*&lt;b&gt;Engines.*DE89370400440532013000/s);
 
   // Another buyer asks only on the transfer's page, and then gives up.
   const [other] = await checkOut("bob@example.org");
@@ -90,6 +92,7 @@ test("invoices", async (t) => {
   const { invoices } = await node.call("GET", "/v1/invoices");
   await go(office, `#/events/${id}/orders/${invoices.at(-1).order_id}`);
   assert.equal(await download(office, "PDF INV-00001"), pdf);
+  assert.equal(await download(office, "XML INV-00001"), xml);
   await inspect(office, "invoices-order");
 
   await node.call("POST", "/v1/subjects/erase", { email: "ada@example.org" });

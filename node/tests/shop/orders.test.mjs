@@ -141,10 +141,16 @@ check(12, "a corrected address ends the old links and codes", async ({ language,
 
   const total = await page.innerText(".total dd");
   await press(page, text("orders.invoice.request"));
-  await page.fill("[name=invoice_to]", "<b>Engines</b> Ltd\n1 High Street");
+  await page.fill("[name=billing_company]", "<b>Engines</b> Ltd");
+  await page.fill("[name=invoice_to]", "1 High Street");
+  await page.fill("[name=billing_postcode]", "1000");
+  await page.fill("[name=billing_city]", "Bruxelles");
+  await page.fill("[name=billing_country]", "Belgium");
+  await page.fill("[name=billing_reference]", "PO 4711");
   await inspect(page, "invoice-form");
   await submit(page);
-  await page.getByText("<b>Engines</b> Ltd, 1 High Street").waitFor();
+  await page.getByText("<b>Engines</b> Ltd", { exact: true }).waitFor();
+  assert.match(await page.innerText(".invoice"), /1 High Street\n1000 Bruxelles\nBE\b.*PO 4711/s);
   assert.equal(await page.innerText(".total dd"), total);
   await inspect(page, "invoice");
 

@@ -10,6 +10,7 @@ mod expire_invoices;
 mod file_invoices;
 mod invoice;
 pub mod issue;
+mod particulars;
 mod record_invoices;
 mod set_zero_rate_reason;
 
@@ -25,6 +26,7 @@ use onsale_core::orders::BankTransfer;
 use onsale_core::price::prorate;
 use onsale_core::stored;
 use onsale_core::stored::Stored as _;
+pub use particulars::{Days, Issuer, Particulars, Sold, SoldKind};
 
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
@@ -51,6 +53,8 @@ pub struct Document {
     pub labels: BTreeMap<InvoiceItem, String>,
     /// How to pay an advance invoice, and the amount of the whole transfer.
     pub transfer: Option<(BankTransfer, i64)>,
+    /// Needs `Feature::StructuredInvoices`.
+    pub particulars: Option<Particulars>,
 }
 
 /// The facts that a credit note takes from its invoice.
@@ -96,8 +100,8 @@ pub struct Filed {
 
 pub type FiledInvoices = BTreeMap<OrderId, Arc<Filed>>;
 
-stored!(Document: event order id number source is_credit_note issued_at_ms day service_at_ms customer heading amounts
-    labels transfer);
+stored!(Document: event order id number [931: 1 particulars] source is_credit_note issued_at_ms day service_at_ms
+    customer heading amounts labels transfer);
 stored!(Heading: seller event_name venue time_zone language currency decimals zero_rate_reason is_for_gift_cards
     is_receipt is_test);
 stored!(Seller: name address vat_number);
@@ -118,7 +122,7 @@ impl Seller {
 
 impl Document {
     pub fn kind(&self) -> &'static str {
-        match (self.heading.is_receipt, self.is_credit_note) {
+        match (!self.is_tax_document(), self.is_credit_note) {
             (false, false) => "invoice",
             (false, true) => "credit_note",
             (true, false) => "receipt",

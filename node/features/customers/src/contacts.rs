@@ -81,6 +81,7 @@ pub fn send_in_order(
 
 pub fn apply_details(details: ContactDetails, mut person: Person) -> Result<Person, Problem> {
     let (old_email, old_phone) = (person.mail.to_lowercase(), person.phone.clone());
+    let old_address = person.invoice_to.clone();
     for (field, input, current) in [
         ("name", details.name, &mut person.name),
         ("email", details.email, &mut person.mail),
@@ -95,6 +96,9 @@ pub fn apply_details(details: ContactDetails, mut person: Person) -> Result<Pers
         if let Some(input) = input.filter(|input| !input.lines().eq(current.lines())) {
             *current = clean_field(field, &input)?;
         }
+    }
+    if person.invoice_to != old_address {
+        person.billing = Default::default();
     }
     // Validate only the addresses that changed, so that an invalid one from a partner blocks no other correction.
     let mut changed = person.clone();

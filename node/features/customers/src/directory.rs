@@ -44,7 +44,8 @@ pub(crate) struct Loaded {
 
 impl CustomerAdmin {
     pub fn start_customers(&self) {
-        Customers::start(self.node.router(), self.node.parts.cluster.clone(), self.node.organiser_client());
+        let (cluster, dispatcher) = (self.node.parts.cluster.clone(), self.node.parts.dispatcher.clone());
+        Customers::start(self.node.router(), cluster, self.node.organiser_client(), dispatcher);
     }
 
     async fn get_customer(

@@ -10,8 +10,8 @@ use onsale_admin::type_erased::blocking;
 use onsale_api::call::{Answer, Caller};
 use onsale_api::operation::Reply;
 use onsale_api::operations::money::invoices::{
-    ExportInvoices, InvoiceList, InvoiceQuery, ListInvoices, ListOrderInvoices, ListedInvoice, OrderInvoices, PDF,
-    PrintInvoice, PrintOrderInvoice, SetInvoiceSettings,
+    ExportInvoices, GetInvoiceXml, GetOrderInvoiceXml, InvoiceList, InvoiceQuery, ListInvoices, ListOrderInvoices,
+    ListedInvoice, OrderInvoices, PDF, PrintInvoice, PrintOrderInvoice, SetInvoiceSettings, XML,
 };
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
@@ -37,11 +37,19 @@ use crate::MoneyAdmin;
 const PAGE_SIZE: u32 = 100;
 const EXPORT_MAX: usize = 200_000;
 
+#[derive(Clone, Copy)]
+enum File {
+    Pdf,
+    Xml,
+}
+
 pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::list_invoices);
     routes.add(MoneyAdmin::export_invoices);
     routes.add(MoneyAdmin::set_invoice_settings);
     routes.add(MoneyAdmin::print_invoice);
+    routes.add(MoneyAdmin::get_invoice_xml);
+    routes.add(MoneyAdmin::get_order_invoice_xml);
     routes.add(MoneyAdmin::list_order_invoices);
     routes.add(MoneyAdmin::print_order_invoice);
 }
@@ -54,6 +62,7 @@ fn listed(Record { document, refers_to, .. }: Record, customer: Person) -> Liste
         kind: document.kind(),
         refers_to,
         is_advance: matches!(document.source, Source::Advance { .. }),
+        has_xml: document.is_structured(),
         issued_on: format!("{}-{:02}-{:02}", day / 10_000, day / 100 % 100, day % 100),
         kept_until: kept_until(&document),
         event_id: document.event.0,
@@ -180,16 +189,24 @@ impl MoneyAdmin {
         request.reply(blocking(move || table(provenance, records, &decryptor)).await??)
     }
 
-    /// Prints one of the organiser's documents, even if its event has moved or is gone.
-    async fn print_invoice(&self, call: &Call, PrintInvoice { invoice_id: id, query }: PrintInvoice) -> Answer<Reply> {
+    async fn print_invoice(&self, call: &Call, PrintInvoice { invoice_id, query }: PrintInvoice) -> Answer<Reply> {
+        self.organisers_file(call, query.organiser, &invoice_id, File::Pdf).await
+    }
+
+    async fn get_invoice_xml(&self, call: &Call, GetInvoiceXml { invoice_id, query }: GetInvoiceXml) -> Answer<Reply> {
+        self.organisers_file(call, query.organiser, &invoice_id, File::Xml).await
+    }
+
+    /// Writes one of the organiser's documents, even if its event has moved or is gone.
+    async fn organisers_file(&self, call: &Call, named: Option<String>, id: &str, file: File) -> Answer<Reply> {
         let node = &*self.node;
-        let organiser = owner(node, &call.caller, query.organiser)?;
+        let organiser = owner(node, &call.caller, named)?;
         // An ID is EVENT-ORDER-NUMBER.
         let (event, tail) = id.split_once('-').ok_or_else(not_found)?;
         let order = requests::id("invoice_id", tail.rsplit_once('-').ok_or_else(not_found)?.0)?;
         let query = GetInvoices { event: event.parse().map_err(|_| not_found())?, orders: vec![OrderId(order)] };
         let (_, found) = node.query_organiser(&organiser, &query).await?;
-        print_one(node, &call.caller, SaleId::of_organiser(&organiser), found.concat(), &id).await
+        print_one(node, &call.caller, SaleId::of_organiser(&organiser), found.concat(), id, file).await
     }
 
     async fn print_order_invoice(
@@ -198,7 +215,16 @@ impl MoneyAdmin {
         PrintOrderInvoice { event_id, order_id: order, invoice_id: id }: PrintOrderInvoice,
     ) -> Answer<Reply> {
         let (actor, records) = read_order(&self.node, event_id, order).await?;
-        print_one(&self.node, &call.caller, actor, records, &id).await
+        print_one(&self.node, &call.caller, actor, records, &id, File::Pdf).await
+    }
+
+    async fn get_order_invoice_xml(
+        &self,
+        call: &Call,
+        GetOrderInvoiceXml { event_id, order_id: order, invoice_id: id }: GetOrderInvoiceXml,
+    ) -> Answer<Reply> {
+        let (actor, records) = read_order(&self.node, event_id, order).await?;
+        print_one(&self.node, &call.caller, actor, records, &id, File::Xml).await
     }
 
     async fn list_order_invoices(
@@ -275,14 +301,22 @@ async fn print_one(
     actor: SaleId,
     mut records: Vec<Record>,
     id: &str,
+    file: File,
 ) -> Answer<Reply> {
     records.retain(|it| it.document.id == id);
     let decryptor = disclose(node, caller, actor, &records, DisclosureKind::Order).await?;
     let record = records.pop().ok_or_else(not_found)?;
     let customer = decryptor.decrypt(record.customer.as_ref()).map_err(Problem::rejected)?;
-    let (name, resources) = (format!("{}.pdf", record.document.number), Arc::clone(node.dispatcher().resources()));
-    let pdf = blocking(move || resources.print_invoice(&record, &customer)).await?;
-    Ok(Reply::file(PDF, pdf).uncached().saved_as(&name))
+    let (number, resources) = (record.document.number.clone(), Arc::clone(node.dispatcher().resources()));
+    let (media_type, extension, bytes) = match file {
+        File::Pdf => (PDF, "pdf", blocking(move || resources.print_invoice(&record, &customer)).await?),
+        File::Xml => {
+            let reason = "this document is not a structured invoice. Use one whose `has_xml` is true";
+            let xml = blocking(move || resources.invoice_xml(&record, &customer)).await?;
+            (XML, "xml", xml.ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
+        }
+    };
+    Ok(Reply::file(media_type, bytes).uncached().saved_as(&format!("{number}.{extension}")))
 }
 
 async fn read_order(node: &LocalNode, event_id: SaleId, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {

@@ -1,7 +1,7 @@
 //! PDF tickets, one on each A4 page. The caller supplies every text, already translated.
 //!
 //! ```text
-//! page, badges, invoice   the layouts, with `logo` for the picture
+//! page, badges, invoice   the layouts, with `logo` for the picture and `factur_x` for an invoice's XML
 //!   text                  breaks lines, unless `layouts` has the result
 //!     glyphs              shapes paragraphs, starting from `prepared` ones; `fallback` handles what no font has
 //!       fonts             chooses by `ranking` among the installed `faces`, and loads a `font`
@@ -11,6 +11,7 @@
 mod badges;
 mod cff;
 mod faces;
+mod factur_x;
 mod fallback;
 mod font;
 mod fonts;
@@ -36,6 +37,8 @@ use onsale_units::lock;
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
 
 pub use self::badges::Badge;
+pub use self::factur_x::FacturX;
+use self::factur_x::FontUse;
 use self::fallback::MissingScripts;
 pub use self::fonts::{FontError, Fonts};
 use self::glyphs::Glyphs;
@@ -128,7 +131,7 @@ impl Printer {
         let logo = logo.as_deref();
         let title = document.tickets.first().map(|ticket| format!("{}, {}", ticket.title, ticket.when));
         let title = title.as_deref().map(|title| title.trim_end_matches(", "));
-        self.render(document, title, logo, &|at, glyphs| {
+        self.render(document, title, logo, None, &|at, glyphs| {
             Some(page::draw(document, document.tickets.get(at)?, brand, logo, glyphs))
         })
     }
@@ -137,7 +140,7 @@ impl Printer {
         // Badges have no language, but a title with kana shows how the names should look.
         let language = if Forms::of_text(title) == Forms::Japanese { "ja" } else { "" };
         let document = Document { language, ..Document::default() };
-        self.render(&document, Some(title), None, &|at, glyphs| {
+        self.render(&document, Some(title), None, None, &|at, glyphs| {
             Some(badges::draw(title, all.chunks(badges::PER_PAGE).nth(at)?, glyphs))
         })
     }
@@ -145,14 +148,23 @@ impl Printer {
     pub fn print_invoice(&self, content: &Invoice) -> Vec<u8> {
         let [[_, seller, _], _] = &content.parties;
         let document = Document { language: &content.language, organiser: seller, ..Document::default() };
-        self.render(&document, Some(&content.title), None, &|at, glyphs| invoice::draw(content, at, glyphs))
+        self.render(&document, Some(&content.title), None, content.factur_x.as_ref(), &|at, glyphs| {
+            invoice::draw(content, at, glyphs)
+        })
     }
 
-    fn render(&self, document: &Document<'_>, title: Option<&str>, logo: Option<&Logo>, draw: DrawPage<'_>) -> Vec<u8> {
+    fn render(
+        &self,
+        document: &Document<'_>,
+        title: Option<&str>,
+        logo: Option<&Logo>,
+        factur_x: Option<&FacturX>,
+        draw: DrawPage<'_>,
+    ) -> Vec<u8> {
         let attempt = |fonts: &Fonts| {
             let mut glyphs =
                 Glyphs::clone(&self.prepared.glyphs(fonts, document.language, page::shared_texts(document)));
-            let pdf = write(document, title, &mut glyphs, logo, draw);
+            let pdf = write(document, title, &mut glyphs, logo, factur_x, draw);
             (pdf, glyphs.missing)
         };
         // Any installed font may meet any name that a buyer types. If a font library panics, fall back to Helvetica.
@@ -201,6 +213,7 @@ fn write(
     title: Option<&str>,
     glyphs: &mut Glyphs,
     logo: Option<&Logo>,
+    factur_x: Option<&FacturX>,
     draw: DrawPage<'_>,
 ) -> Vec<u8> {
     static FOOTERS: Cache<Vec<u8>, Vec<u8>> = LazyLock::new(Mutex::default);
@@ -237,8 +250,17 @@ fn write(
         pages.push(id);
     }
     pdf.pages(tree).count(pages.len() as i32).kids(pages);
-    pdf.catalog(catalog).pages(tree).lang(TextStr(document.language));
-    if let Some(title) = title {
+    let font_use = if glyphs.uses_helvetica { FontUse::Viewer } else { FontUse::Embedded };
+    let embedded = factur_x.map(|it| it.embed(title.unwrap_or_default(), font_use, &mut pdf, &mut next));
+    {
+        let mut catalog = pdf.catalog(catalog);
+        catalog.pages(tree).lang(TextStr(document.language));
+        if let Some(embedded) = &embedded {
+            embedded.list_in(&mut catalog);
+        }
+    }
+    // PDF/A has the title in its own metadata.
+    if let Some(title) = title.filter(|_| embedded.is_none()) {
         pdf.document_info(next.bump()).title(TextStr(title)).author(TextStr(document.organiser));
     }
     let fonts = glyphs.embed(&mut pdf, &mut next);

@@ -127,6 +127,9 @@ pub struct DestinationConfig {
     /// Confirms that a webhook without `partner` and `organiser` is meant to get every partner's orders.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub all_partners: bool,
+    /// States that a receiver of invoices only archives or forwards ours. Otherwise it issues them, and we do not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_numbers: bool,
     /// Limits the destination to this organiser's events.
     pub organiser: String,
     /// The maximum number of messages per second.
@@ -234,6 +237,7 @@ impl Default for DestinationConfig {
             ca_cert: String::new(),
             partner: String::new(),
             all_partners: false,
+            keeps_numbers: false,
             organiser: String::new(),
             oauth: None,
             connections: None,

@@ -4,12 +4,14 @@
 
 use std::sync::Arc;
 
-use onsale_api::privacy::Person;
+use onsale_api::privacy::{Billing, Person};
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::price::List;
 use onsale_domain::Sale;
 use onsale_domain::money::invoicing::archive::History;
-use onsale_domain::money::invoicing::{Document, InvoiceAmounts, InvoiceItem, InvoiceLine, Source};
+use onsale_domain::money::invoicing::{
+    Days, Document, InvoiceAmounts, InvoiceItem, InvoiceLine, Issuer, SoldKind, Source,
+};
 use onsale_engine::customers::Customers;
 use onsale_engine::invoices::document_id;
 use onsale_engine::privacy::Decryptor;
@@ -42,6 +44,10 @@ pub(crate) async fn get(
         if (is_known || Some(index) < last_advance) && record.customer.is_some() {
             let person = decryptor.decrypt(record.customer.as_ref()).map_err(status::refused)?;
             invoice.customer = Some(customer(person.clone()));
+            invoice.has_xml = record.document.is_structured();
+            if request.xml_of as usize == index + 1 {
+                response.xml = partners.config.notifier.invoice_xml(&record, &person).unwrap_or_default().into();
+            }
             if request.pdf_of as usize == index + 1 {
                 let notifier = partners.config.notifier.clone();
                 let pdf = tokio::task::spawn_blocking(move || notifier.print_invoice(&record, &person));
@@ -57,9 +63,20 @@ pub(crate) fn customer(person: Person) -> pb::Contact {
     pb::Contact {
         name: person.name,
         invoice_to: person.invoice_to,
+        billing: billing(person.billing),
         vat_number: person.vat_number,
         ..Default::default()
     }
+}
+
+pub(crate) fn billing(parts: Billing) -> Option<pb::BillingAddress> {
+    let is_known = !parts.is_empty();
+    let Billing { company, street, postcode, city, country, reference } = parts;
+    is_known.then_some(pb::BillingAddress { company, street, postcode, city, country, reference })
+}
+
+fn days_message(Days { first, last }: Days) -> pb::InvoiceDays {
+    pb::InvoiceDays { first, last }
 }
 
 /// Returns one message for each element of `Sale::invoices`. One that is not filed yet has the ID that it will get.
@@ -98,7 +115,10 @@ fn filed_message(document: &Document, all: &[Arc<Document>], list: Option<&List>
         refers_to: previous.map(|it| it.id.clone()).unwrap_or_default(),
         refers_to_number: previous.map(|it| it.number.clone()).unwrap_or_default(),
         is_credit_note: document.is_credit_note,
-        is_receipt: heading.is_receipt,
+        is_receipt: !document.is_tax_document(),
+        has_particulars: document.particulars.is_some(),
+        is_issued_by_service: document.issuer() == Issuer::Service,
+        days: document.days().map(days_message),
         is_advance: matches!(document.source, Source::Advance { .. }),
         issued_at_ms: document.issued_at_ms,
         service_at_ms: document.service_at_ms.unwrap_or(0),
@@ -123,8 +143,9 @@ fn amounts_message(amounts: &InvoiceAmounts, list: Option<&List>, document: Opti
         net: it.gross - it.tax,
         tax: it.tax,
     });
+    let lines = document.map_or_else(|| amounts.lines.clone(), Document::shown_lines);
     pb::Invoice {
-        lines: amounts.lines.iter().filter_map(|it| invoice_line(it, list, document)).collect(),
+        lines: lines.iter().filter_map(|it| invoice_line(it, list, document)).collect(),
         lines_include_tax: !amounts.is_net,
         taxes: taxes.collect(),
         total: amounts.total(),
@@ -141,7 +162,17 @@ fn invoice_line(line: &InvoiceLine, list: Option<&List>, document: Option<&Docum
         InvoiceItem::Unitemised => ("other", None),
         InvoiceItem::Tax => return None,
     };
+    let sold = document.and_then(|it| it.sold(line.item));
+    let product = sold.map_or("", |it| match it.kind {
+        SoldKind::Ticket => "ticket",
+        SoldKind::Membership => "membership",
+        SoldKind::GiftCard => "gift_card",
+    });
     Some(pb::InvoiceLine {
+        product: product.into(),
+        discount: sold.map_or(0, |it| it.discount),
+        days: sold.and_then(|it| it.days).map(days_message),
+        is_reduction: document.is_some_and(|it| it.is_reduction(line)),
         kind: kind.into(),
         name: name.cloned().unwrap_or_default(),
         description: document.and_then(|it| it.labels.get(&line.item).cloned()).unwrap_or_default(),

@@ -82,6 +82,9 @@ pub(crate) async fn get(
         let shipments = receipts.filter(|(name, _)| config.notifier.carries_paper(name));
         let tracking_number = shipments.min().map(|(_, number)| number.clone());
         details.tracking_number = tracking_number.unwrap_or_default();
+        let numbers = details.receipts.iter().filter(|(name, _)| config.notifier.numbers_invoices(name));
+        let outside_number = numbers.min().map(|(_, number)| number.clone());
+        details.outside_invoice_number = outside_number.unwrap_or_default();
         details.has_apple_wallet = config.wallets.signer.is_some() && !details.is_rotating_only;
         details.has_google_wallet = config.wallets.google_api.is_some();
     }
@@ -259,6 +262,7 @@ pub(crate) fn contact(person: Person) -> pb::Contact {
         phone: person.phone,
         paper_to: person.paper_to,
         invoice_to: person.invoice_to,
+        billing: crate::invoices::billing(person.billing),
         subject: person.subject,
         order_url: person.order_url,
         buyer_check: pb::BuyerCheck::Unspecified.into(),

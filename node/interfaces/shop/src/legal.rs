@@ -47,7 +47,7 @@ fn seller(cx: &Context, profile: &api::GetProfileResponse) -> Markup {
                 @if !profile.phone.is_empty() { (ui::fact("phone", &profile.phone)) }
                 @if profile.website.starts_with("http") { li { (ui::icon("globe")) a href=(profile.website) { (profile.website) } } }
                 @if !profile.vat_number.is_empty() {
-                    (ui::fact("info", cx.tf("core.legal.vat_number", &[("number", &profile.vat_number)])))
+                    (ui::fact("info", crate::billing::labelled_number(cx, "core.legal.vat_number", &profile.vat_number)))
                 }
             }
         }

@@ -13,6 +13,7 @@
 pub mod address;
 mod after_sale;
 mod assets;
+mod billing;
 mod browse;
 mod buyer_key;
 mod cache;

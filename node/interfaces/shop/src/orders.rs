@@ -36,6 +36,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/o/{token}/invoice", contact::billing_page);
     routes.get("/o/{token}/invoice/{number}", invoice::page);
     routes.get("/o/{token}/invoice/{number}/pdf", invoice::pdf);
+    routes.get("/o/{token}/invoice/{number}/xml", invoice::xml);
     routes.public("/t/worker.js", TtlSecs(60), ticket::worker);
     routes.get("/t/{token}", ticket::page);
     routes.get_and_post("/t/{token}/gift", ticket::gift::page);

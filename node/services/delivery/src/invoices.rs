@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use onsale_api::privacy::Person;
+use onsale_api::privacy::{Billing, Person};
 use onsale_api::text::id_text;
 use onsale_core::ids::{PartnerId, SeatRef};
 use onsale_core::price::List;
@@ -10,7 +10,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::Sale;
 use onsale_domain::money::invoicing::issue::IssuedInvoice;
-use onsale_domain::money::invoicing::{Document, InvoiceItem, InvoiceKind, InvoiceLine};
+use onsale_domain::money::invoicing::{Document, InvoiceItem, InvoiceKind, InvoiceLine, Issuer};
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::sale::after_sale::Reversal;
 use onsale_engine::performance::Performance;
@@ -114,6 +114,17 @@ impl InvoiceDraft {
         data["name"] = json!(to.name);
         data["to"] = json!(to.invoice_to);
         data["vat_number"] = json!(to.vat_number);
+        if !to.billing.is_empty() {
+            let Billing { company, street, postcode, city, country, reference } = &to.billing;
+            data["billing"] = json!({
+                "company": company,
+                "street": street,
+                "postcode": postcode,
+                "city": city,
+                "country": country,
+                "reference": reference,
+            });
+        }
         data["is_erased"] = self.customer.is_none().into();
         data["document"] = self.document_json(context);
         data
@@ -160,6 +171,7 @@ impl InvoiceDraft {
             json["refers_to"] = json!(self.filed_reference.as_ref().map(|it| &it.id));
             json["refers_to_number"] = json!(filed.previous_invoice(&self.all_filed).map(|it| &it.number));
             json["is_receipt"] = json!(filed.heading.is_receipt);
+            json["is_issued_by_service"] = json!(filed.issuer() == Issuer::Service);
             json["zero_rate_reason"] = json!(filed.heading.zero_rate_reason);
         }
         json

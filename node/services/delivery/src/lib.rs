@@ -5,7 +5,7 @@
 
 pub mod context;
 pub mod dispatcher;
-mod invoice_pdf;
+mod invoice_files;
 mod invoices;
 pub mod links;
 mod message_id;

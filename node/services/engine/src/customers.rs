@@ -40,7 +40,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use self::queries::{EventContacts, Feed, ReadContacts};
 pub use self::reads::Words;
-use crate::invoices::{Invoices, OrderInvoices};
+use crate::invoices::{Invoices, InvoicingServices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
 use crate::outages::{is_actor_down, prove};
 use crate::privacy::MasterKeys;
@@ -196,9 +196,14 @@ pub fn run_all<'a, T: Send + 'a>(calls: Vec<BoxFuture<'a, T>>) -> BoxFuture<'a, 
 
 impl Customers {
     /// Starts the feed, and makes this node answer calls about customers.
-    pub fn start(router: &Arc<ClusterRouter>, cluster: Cluster, organisers: Organisers) {
+    pub fn start(
+        router: &Arc<ClusterRouter>,
+        cluster: Cluster,
+        organisers: Organisers,
+        services: Arc<dyn InvoicingServices>,
+    ) {
         let customers = Arc::new(Customers {
-            invoices: Invoices::start(Arc::clone(router), cluster.clone(), organisers.clone()),
+            invoices: Invoices::start(Arc::clone(router), cluster.clone(), organisers.clone(), services),
             router: Arc::clone(router),
             cluster,
             organisers,

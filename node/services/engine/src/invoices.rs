@@ -5,6 +5,7 @@
 //! The organiser ignores an append based on an outdated read, so filing may be repeated or run twice at once.
 
 mod compose;
+mod sold;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,17 +20,19 @@ use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::components::WallClock;
 use onsale_cluster::{Cluster, author};
-use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
+use onsale_core::features::Feature;
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::money::invoicing::archive::{Filing, GetInvoices, History, KEEP_YEARS, Record};
-use onsale_domain::money::invoicing::{Cursor, Document, Filed, FiledInvoices};
+use onsale_domain::money::invoicing::{Cursor, Document, Filed, FiledInvoices, Particulars};
 
 use self::compose::{Composer, OrderFacts};
 pub use self::compose::{day_number, document_id, seller};
 use crate::archive::ArchiveSummary;
 use crate::organisers::{Freshness, Organisers};
 use crate::performance::Performance;
+use crate::profile::Profile;
 use crate::routing::{ClusterRouter, Router as _};
 use crate::seat_names::SeatNames;
 
@@ -42,11 +45,18 @@ const ORDERS_PER_COMMAND: usize = 32;
 /// event still has those details too.
 pub type OrderInvoices = (SaleId, Vec<(Record, bool)>);
 
+/// Knows the node's destinations. It is implemented in the layer above the engine.
+pub trait InvoicingServices: Send + Sync {
+    /// Returns whether one of the `listed` destinations issues the invoices of a partner's orders.
+    fn issues_invoices(&self, organiser: &str, listed: &[String], partner: PartnerId) -> bool;
+}
+
 pub struct Invoices {
     router: Arc<ClusterRouter>,
     cluster: Cluster,
     organisers: Organisers,
     names: SeatNames,
+    services: Arc<dyn InvoicingServices>,
 }
 
 #[derive(Default)]
@@ -86,8 +96,13 @@ fn event_copy(sale: &Sale, order: OrderId) -> Vec<Record> {
 }
 
 impl Invoices {
-    pub(crate) fn start(router: Arc<ClusterRouter>, cluster: Cluster, organisers: Organisers) -> Arc<Invoices> {
-        let invoices = Arc::new(Invoices { router, cluster, organisers, names: SeatNames::default() });
+    pub(crate) fn start(
+        router: Arc<ClusterRouter>,
+        cluster: Cluster,
+        organisers: Organisers,
+        services: Arc<dyn InvoicingServices>,
+    ) -> Arc<Invoices> {
+        let invoices = Arc::new(Invoices { router, cluster, organisers, names: SeatNames::default(), services });
         tokio::spawn(Arc::clone(&invoices).run());
         invoices
     }
@@ -230,21 +245,38 @@ impl Invoices {
         let seller = seller(&map, organiser);
         let replaces_receipt = replaces_receipt && seller.is_complete();
         let known = Vec::from_iter(orders.iter().copied().zip(filed));
+        let performance = Performance::in_map(&map, event).context("the event was deleted")?;
+        let zone = performance.zone.clone();
         let read = replica.read_now(move |sale, now_ms| {
-            let facts =
-                known.into_iter().map(|(order, filed)| OrderFacts::read(sale, order, filed, replaces_receipt, now_ms));
-            (Vec::from_iter(facts), sale.rules().test_mode, sale.reset_count(), sale.policy().inventory.tables.clone())
+            let facts = known
+                .into_iter()
+                .map(|(order, filed)| OrderFacts::read(sale, order, filed, replaces_receipt, now_ms, &zone));
+            let (tables, destinations) = (sale.policy().inventory.tables.clone(), sale.policy().destinations.clone());
+            (Vec::from_iter(facts), sale.rules().test_mode, sale.reset_count(), tables, destinations)
         });
-        let (facts, is_test, resets, tables) = read.await?;
+        let (facts, is_test, resets, tables, destinations) = read.await?;
+        let profile = Profile::listed(&map, organiser);
+        let particulars = Particulars {
+            seller_country: profile.country.map(|it| it.code().to_owned()).unwrap_or_default(),
+            seller_email: profile.email,
+            seller_phone: profile.phone,
+            ..Particulars::default()
+        };
+        let particulars = Feature::StructuredInvoices.is_active_at(map.log_level()).then_some(particulars);
+        let partners = facts.iter().filter_map(|it| it.partner).filter(|_| particulars.is_some());
+        let invoiced_by_service =
+            Vec::from_iter(partners.filter(|it| self.services.issues_invoices(organiser, &destinations, *it)));
         let history = self.cluster.history().context("the node is starting")?;
         let seats = self.names.map(&replica.layout().await?)?;
         let composer = Composer {
             organiser: SaleId::of_organiser(organiser),
-            performance: Performance::in_map(&map, event).context("the event was deleted")?,
+            performance,
             master: self.router.master_file(),
             seats,
             tables,
             seller,
+            particulars,
+            invoiced_by_service,
             zero_rate_reason,
             history,
             is_test,

@@ -40,6 +40,9 @@ pub trait Notifications: Send + Sync {
     /// Returns whether a destination delivers printed tickets.
     fn carries_paper(&self, destination: &str) -> bool;
 
+    /// Returns whether a destination issues invoices under its own numbers.
+    fn numbers_invoices(&self, destination: &str) -> bool;
+
     /// Returns whether any of the `listed` destinations sends email. If none is listed, the default is checked.
     fn sends_email(&self, organiser: &str, listed: &[String]) -> bool;
 
@@ -52,6 +55,9 @@ pub trait Notifications: Send + Sync {
     fn print_invoice(&self, _record: &Record, _customer: &Person) -> Option<Vec<u8>> {
         None
     }
+
+    /// Returns a structured invoice as UBL.
+    fn invoice_xml(&self, record: &Record, customer: &Person) -> Option<Vec<u8>>;
 
     /// Renders an order of an event that this node leads, for its basket's email.
     fn render_section(&self, _request: RenderSectionRequest) -> BoxFuture<'_, anyhow::Result<RenderSectionResponse>> {
@@ -89,6 +95,14 @@ impl Notifier {
 
     pub fn print_invoice(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
         self.notifications.get()?.print_invoice(record, customer)
+    }
+
+    pub fn invoice_xml(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
+        self.notifications.get()?.invoice_xml(record, customer)
+    }
+
+    pub fn numbers_invoices(&self, destination: &str) -> bool {
+        self.notifications.get().is_some_and(|it| it.numbers_invoices(destination))
     }
 
     pub fn carries_paper(&self, destination: &str) -> bool {

@@ -54,6 +54,7 @@ fn late_invoice_minus_credit_notes_equals_amount_paid() {
     let sent = payloads(&directory.path().join("invoices"), 4);
     let taxes = json!([{ "tax_ppm": 250_000, "net": 7_200, "tax": 1_800, "total": 9_000 }]);
     assert!(sent.iter().all(|it| it["document"]["taxes"] == taxes), "{sent:?}");
+    assert!(sent.iter().all(|it| it["document"]["is_issued_by_service"] == true), "{sent:?}");
     let summary =
         |it: &Value| json!([it["total"], it["amount"], it["reason"], it["vat_number"], it["document"]["refers_to"]]);
     let [first, second] = [0, 2].map(|at| sent[at]["document"]["id"].as_str().unwrap());

@@ -61,6 +61,9 @@ fn invoices_never_change_and_a_restore_starts_a_new_series() {
     assert_eq!(erased["invoices_kept_until"], first["kept_until"]);
     let pdf_path = format!("/v1/invoices/{}/pdf", first["invoice_id"].as_str().unwrap());
     let pdf = download(&local, &pdf_path);
+    let xml_path = pdf_path.replace("/pdf", "/xml");
+    let xml = String::from_utf8(download(&local, &xml_path)).unwrap();
+    assert!(xml.contains("<cbc:ID>INV-00001</cbc:ID>") && xml.contains("Erased Ltd"), "{xml}");
     set_seller("DE2");
 
     let at_ms = restore_point();
@@ -80,6 +83,7 @@ fn invoices_never_change_and_a_restore_starts_a_new_series() {
     ctl(&local, &["orders", "reinstate", path_str(&spare.gap_file())]).unwrap();
     assert_eq!(invoice(&local, event, &later, "Later Ltd"), "INV-00003");
     assert!(download(&local, &pdf_path) == pdf);
+    assert_eq!(download(&local, &xml_path), xml.as_bytes());
 
     let export = String::from_utf8(download(&local, "/v1/invoices/export?format=ndjson")).unwrap();
     let rows = Vec::from_iter(export.lines().map(|it| serde_json::from_str::<Value>(it).unwrap()));

@@ -24,6 +24,7 @@ pub(super) const AGENT_ROUTES: &str = "GET /v1/session, GET /v1/events, GET /v1/
     GET E, GET E/listing, GET E/layout, GET E/tariff, GET E/products, GET E/slots, GET E/questions, \
     POST E/counter/holds, POST E/counter/orders, POST E/holds/{hold_id}/release, \
     GET O, GET O/tickets, GET O/receipt, GET O/products, GET O/contact, PATCH O/contact, GET O/answers, \
+    GET O/invoices, GET O/invoices/{invoice_id}/pdf, GET O/invoices/{invoice_id}/xml, \
     GET O/season, PATCH O/answers, POST O/resend, POST O/tickets/{place}/reissue, PUT O/tickets/{place}/holder";
 
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
@@ -342,6 +343,11 @@ impl Route {
         let event = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", HALL);
         let event = event["event_id"].as_u64().unwrap();
         node.put_on_sale(event);
+        let extension = if self.path.ends_with("/xml") { "xml" } else { "pdf" };
+        if extension == "xml" {
+            let seller = r#"{"name": "Opera", "address": "1 Old Street", "vat_number": "DE111111111"}"#;
+            node.put("/v1/profile?organiser=Opera", seller);
+        }
         let order = id_text(&node.order(best_hold(event, 1)));
         let path = format!("/v1/events/{event}/orders/{order}");
         let contact = r#"{"email": "ada@buyer.example", "billing_address": "Firm"}"#;
@@ -349,9 +355,9 @@ impl Route {
         let list = node.get(&format!("{path}/invoices"));
         let id = list["invoices"][0]["invoice_id"].as_str().unwrap();
         if self.path.contains("{event_id}") {
-            format!("{path}/invoices/{id}/pdf")
+            format!("{path}/invoices/{id}/{extension}")
         } else {
-            format!("/v1/invoices/{id}/pdf?organiser=Opera")
+            format!("/v1/invoices/{id}/{extension}?organiser=Opera")
         }
     }
 

@@ -111,7 +111,7 @@ impl Invoices {
     pub(crate) fn insert(&mut self, filing: &Filing, mut document: Arc<Document>, customer: Option<u32>) {
         if document.number.is_empty() {
             let series = self.series.entry(filing.history).or_insert_with(|| filing.series.clone());
-            let prefix = format!("{}-{series}", if document.heading.is_receipt { "REC" } else { "INV" });
+            let prefix = format!("{}-{series}", if document.is_tax_document() { "INV" } else { "REC" });
             let last = self.counters.entry(prefix.clone()).or_default();
             *last = last.saturating_add(1);
             Arc::make_mut(&mut document).number = format!("{prefix}{last:05}");

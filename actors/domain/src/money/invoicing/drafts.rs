@@ -59,6 +59,7 @@ impl Draft {
             amounts: self.amounts.clone(),
             labels: Default::default(),
             transfer: None,
+            particulars: None,
         }
     }
 }

@@ -52,6 +52,8 @@ fn effects(feature: Feature) -> Vec<Effect> {
         | LostSeasonParts | SuppressedAddresses | RetriedWebhooks | AllLateRecipients | ReservedVouchers | RefundPayees
         | FinalClosings | BlockedReservations | MovedReservations | AbandonedTransfers | RepeatedGoodwill
         | PlatformIbans | CheaperPlaces | KeptPasses => vec![],
+        // It changes only the documents that are issued afterwards.
+        StructuredInvoices => vec![],
         KeyedTicketNumbers => when(|sale, _| is_in_use(sale)),
         DepartedTrips => when(|sale, _| is_selling(sale) && sale.inventory().line.as_ref().is_some_and(|it| !it.minutes.is_empty())),
         LocalStopTimes => when(|sale, entry| {

@@ -61,7 +61,7 @@ pub struct Glyphs {
     pub layouts: Arc<Layouts>,
     /// The characters that no font has.
     pub missing: BTreeSet<char>,
-    uses_helvetica: bool,
+    pub uses_helvetica: bool,
     /// The regular and the bold font, if it is known to be the best for all of ASCII.
     ascii_fonts: [Option<usize>; 2],
     selected: BTreeMap<(char, PurposeKey), Option<usize>>,

@@ -1,5 +1,6 @@
 //! The layout of an invoice: the parties and facts on the first page, and a table that continues on further pages.
 
+use super::factur_x::FacturX;
 use super::glyphs::Glyphs;
 use super::page::{CENTRE, END, HEIGHT, INK, MUTED, Page, START, Sheet, Style, WIDTH, bold, regular};
 
@@ -27,6 +28,7 @@ pub struct Invoice {
     /// Labels and amounts. The last is the total.
     pub totals: Vec<(String, String)>,
     pub notes: Vec<String>,
+    pub factur_x: Option<FacturX>,
 }
 
 /// Draws a page, or returns `None` after the last.

@@ -2,7 +2,7 @@
 
 import { get } from "../api.js";
 import { callout, panel } from "../components.js";
-import { h, link } from "../dom.js";
+import { bar, h, link } from "../dom.js";
 import { table } from "../table.js";
 import { language, money, t, time } from "../text.js";
 
@@ -22,10 +22,18 @@ export const documentCell = ({ number, kind, refers_to, is_advance }) =>
 
 /**
  * @param {Api["ListedInvoice"]} invoice
- * @param {string} href
+ * @param {(extension: string) => string} pathOf
  */
-export const pdfLink = ({ number }, href) =>
-  h("a", { href, download: true, class: "button small", "aria-label": `PDF ${number}` }, "PDF");
+export const fileLinks = ({ number, has_xml }, pathOf) =>
+  bar(
+    ...(has_xml ? ["PDF", "XML"] : ["PDF"]).map((name) =>
+      h(
+        "a",
+        { href: pathOf(name.toLowerCase()), download: true, class: "button small", "aria-label": `${name} ${number}` },
+        name,
+      ),
+    ),
+  );
 
 /**
  * @param {string[]} missing
@@ -58,7 +66,7 @@ export async function invoicesPanel({ page, path }) {
         documentCell(invoice),
         time(invoice.issued_on, "UTC", "date"),
         money(invoice.total, invoice),
-        page.may("personal:read") && pdfLink(invoice, `${path}/invoices/${invoice.invoice_id}/pdf`),
+        page.may("personal:read") && fileLinks(invoice, (kind) => `${path}/invoices/${invoice.invoice_id}/${kind}`),
       ]),
     ),
   );

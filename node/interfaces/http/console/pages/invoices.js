@@ -5,7 +5,7 @@ import { get, send, withQuery } from "../api.js";
 import { formDialog, submit } from "../ask.js";
 import { empty } from "../components.js";
 import { bar, button, card, field, h, input, link, mutedText, select, values } from "../dom.js";
-import { documentCell, invoiceWarning, pdfLink } from "../order/invoices.js";
+import { documentCell, fileLinks, invoiceWarning } from "../order/invoices.js";
 import { exportLinks, table } from "../table.js";
 import { money, t, time } from "../text.js";
 
@@ -62,7 +62,7 @@ const row = (invoice, organiser) => [
   // The search also finds an order whose payment is awaited.
   link(invoice.event, `#/events/${invoice.event_id}/orders?q=${invoice.order_id}`),
   money(invoice.total, invoice),
-  pdfLink(invoice, withQuery(`/v1/invoices/${invoice.invoice_id}/pdf`, { organiser })),
+  fileLinks(invoice, (kind) => withQuery(`/v1/invoices/${invoice.invoice_id}/${kind}`, { organiser })),
 ];
 
 /** @param {Page} page */

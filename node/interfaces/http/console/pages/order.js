@@ -111,7 +111,7 @@ export async function open(page) {
     ticketList(view, productNames(row.places ?? "")),
     isStaff ? timeline(view, row.partner === "house" ? t("house") : row.partner) : null,
     answersPanel(view),
-    isStaff && invoicesPanel(view),
+    invoicesPanel(view),
   ]);
   const head = {
     title: t("order.title", { number: String(row.number ?? "") }),

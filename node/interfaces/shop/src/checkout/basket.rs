@@ -6,8 +6,9 @@
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
-use super::details::{Billing, Details, Holder};
+use super::details::{Details, Holder};
 use super::typed_recipient::{self, Recipient};
+use crate::billing::{Billing, BillingRest};
 use crate::order_link::OrderLink;
 use crate::prelude::*;
 use crate::questions::Answers;
@@ -26,6 +27,7 @@ type Sealed = (Basket, Vec<Basket>, Vec<Answers>, Billing, Option<String>);
 pub(super) struct Appendix {
     further_cards: Vec<String>,
     recipients: Vec<Recipient>,
+    billing: BillingRest,
 }
 
 /// Identifies a hold, or the holds of a season ticket.
@@ -153,11 +155,13 @@ impl Basket {
         Appendix {
             further_cards: self.further_cards.clone(),
             recipients: typed_recipient::for_link(&self.details.recipients),
+            billing: self.details.billing.rest.clone(),
         }
     }
 
     pub(super) fn with(mut self, appendix: Appendix) -> Basket {
         (self.further_cards, self.details.recipients) = (appendix.further_cards, appendix.recipients);
+        self.details.billing.rest = appendix.billing;
         self
     }
 

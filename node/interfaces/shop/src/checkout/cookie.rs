@@ -1,6 +1,7 @@
 //! The cookie that lists a browser's unpaid holds, so that they can be found without their links.
 
 use super::basket::{Appendix, Basket, BasketId};
+use crate::billing::Billing;
 use crate::page::BASKET_COOKIE;
 use crate::prelude::*;
 use crate::questions::Answers;
@@ -17,7 +18,7 @@ pub fn read(cx: &Context) -> Vec<Basket> {
     let Some(token) = cx.cookie(BASKET_COOKIE) else {
         return Vec::new();
     };
-    type Sealed = (BasketId, Vec<(Basket, Answers, super::details::Billing, Option<String>)>);
+    type Sealed = (BasketId, Vec<(Basket, Answers, Billing, Option<String>)>);
     let sealed = cx.unseal::<(Sealed, Vec<Appendix>)>(PURPOSE, token);
     let sealed = sealed.or_else(|_| cx.unseal::<Sealed>(PURPOSE, token).map(|it| (it, Vec::new())));
     if let Ok(((_, parts), appendices)) = sealed {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::typed_recipient::{self, Recipient};
+use crate::billing::Billing;
 use crate::prelude::*;
 
 /// Maximum lengths in characters. Even at four bytes per character, they fit the engine's `TEXT_BYTES_MAX`.
@@ -27,13 +28,6 @@ pub struct Details {
     /// By the position of their gift cards. The link appends these too.
     #[serde(skip)]
     pub recipients: Vec<Recipient>,
-}
-
-/// The details for an invoice. They are empty if the buyer wants none.
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Billing {
-    pub address: String,
-    pub vat_number: String,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -67,10 +61,7 @@ impl Details {
             holders,
             recipients: typed_recipient::read(cx, prefix),
             opt_in: crate::consents::posted(cx).map(|it| it.organiser),
-            billing: Billing {
-                address: text("invoice_to", TEXT_BYTES_MAX),
-                vat_number: text("vat_number", DOCUMENT_MAX),
-            },
+            billing: Billing::read(cx),
         }
     }
 

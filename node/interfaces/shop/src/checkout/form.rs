@@ -325,10 +325,7 @@ impl Form<'_> {
                     details id="billing" open[details.billing != Default::default()] {
                         summary { (cx.t("orders.invoice.wanted")) }
                         div.stack {
-                            (Field::new(cx, "invoice_to", cx.t("orders.invoice.address")).multiline().max(400)
-                                .hint(cx.t("orders.invoice.address_hint")).value(&details.billing.address).error(problems.get("invoice_to")))
-                            (Field::new(cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(DOCUMENT_MAX)
-                                .value(&details.billing.vat_number).error(problems.get("vat_number")))
+                            (details.billing.fields(cx, &|name| problems.get(name)))
                             p.small.muted { (cx.t("orders.data.invoices_stay")) }
                         }
                     }

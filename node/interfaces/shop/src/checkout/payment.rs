@@ -284,10 +284,11 @@ fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut Form
     if mail.is_empty() {
         problems.add("email", cx.t("checkout.email_invalid"));
     }
-    let billing = &details.billing;
-    if *billing != Default::default() {
-        let missing = cx.t("orders.invalid.invoice_to");
-        problems.require(cx, "invoice_to", &billing.address, usize::MAX, missing);
+    let mut billed = api::Contact::default();
+    if details.billing != Default::default()
+        && let Err(field) = details.billing.add_to(&mut billed)
+    {
+        problems.add(field, cx.t(&format!("orders.invalid.{field}")));
     }
     let mut paper_to = String::new();
     if held.hold.by_post {
@@ -302,12 +303,10 @@ fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut Form
         buyer_check: sign_in::buyer_check(cx, &mail),
         mail,
         paper_to,
-        invoice_to: billing.address.clone(),
         opt_in: crate::consents::posted(cx),
-        vat_number: billing.vat_number.clone(),
         gift_card_recipients: recipients::check(cx, basket, held, problems),
         answers: answers::questionnaire(cx, basket, held).check(cx, |field, error| problems.add(field, error)),
-        ..Default::default()
+        ..billed
     }
 }
 

@@ -4,6 +4,7 @@
 //! `subject` identifies the person for data export and erasure.
 
 use super::{back_to_order, invoice, recent};
+use crate::billing::Billing;
 use crate::order_link::{Order, OrderLink, ticket_position, tickets};
 use crate::prelude::*;
 use crate::sign_in;
@@ -192,9 +193,7 @@ pub(crate) async fn billing_page(cx: Context) -> Reply {
         }
     }
     let fields = html! {
-        (Field::new(&cx, "invoice_to", cx.t("orders.invoice.address")).multiline().autocomplete("street-address").required().max(400)
-            .hint(cx.t("orders.invoice.address_hint")).value(&order.contact.invoice_to).error(problem.get("invoice_to")))
-        (Field::new(&cx, "vat_number", cx.t("orders.invoice.vat_optional")).max(40).value(&order.contact.vat_number).error(problem.get("vat_number")))
+        (Billing::of(&order.contact).fields(&cx, &|name| problem.get(name)))
         p.muted.small {
             (cx.t("orders.invoice.delivery"))
             @if order.details.season_event_id != 0 { " " (cx.t("orders.invoice.season")) }
@@ -211,12 +210,8 @@ async fn request_invoice(cx: &Context, order: &Order) -> Result<usize, Error> {
         // Without an address, the buyer could never export or erase these details.
         return Err(Error::NotFound);
     }
-    let contact = api::Contact {
-        name: required(cx, "name")?,
-        invoice_to: required(cx, "invoice_to")?,
-        vat_number: cx.value("vat_number").into(),
-        ..order.contact.clone()
-    };
+    let mut contact = api::Contact { name: required(cx, "name")?, ..order.contact.clone() };
+    Billing::read(cx).add_to(&mut contact).map_err(invalid)?;
     sign_in::limit_emails(cx, &contact.mail)?;
     if order.details.order.is_some() {
         save(cx, order, contact).await?;

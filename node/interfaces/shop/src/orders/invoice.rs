@@ -1,11 +1,13 @@
-//! An invoice, a receipt or a credit note as the engine issued it: its page, its PDF, and the links to them.
+//! An invoice, a receipt or a credit note as the engine issued it: its page, its files, and the links to them.
 
 use super::back_to_order;
+use crate::billing::labelled_number;
 use crate::order_link::{Order, OrderLink};
 use crate::prelude::*;
 
 /// The longest that an order's page waits for its invoices.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(2);
+const DAY_MS: u64 = 86_400_000;
 
 fn title(cx: &Context, document: &api::Invoice) -> &'static str {
     match (document.is_receipt, document.is_credit_note) {
@@ -85,6 +87,15 @@ pub async fn pdf(cx: Context) -> Reply {
     Ok(Response::new("application/pdf", response.pdf).download(&name))
 }
 
+pub async fn xml(cx: Context) -> Reply {
+    let (position, link) = (cx.id("number")?, open(&cx).await?.link);
+    let xml_of = position.try_into().unwrap_or(0);
+    let response = cx.call(api::GetInvoicesRequest { xml_of, ..request(link) }).await?;
+    let document = response.invoices.get((position as usize).wrapping_sub(1));
+    let name = format!("{}.xml", document.filter(|_| !response.xml.is_empty()).ok_or(Error::NotFound)?.number);
+    Ok(Response::new("application/xml", response.xml).download(&name))
+}
+
 pub async fn page(cx: Context) -> Reply {
     let index = (cx.id("number")? as usize).wrapping_sub(1);
     let order = open(&cx).await?;
@@ -99,23 +110,41 @@ pub async fn page(cx: Context) -> Reply {
     } else {
         (&document.number, &document.refers_to_number)
     };
+    let parts = document.customer.as_ref().and_then(|it| it.billing.as_ref()).filter(|_| document.has_particulars);
+    let is_admission = document.lines.iter().all(|it| matches!(it.product.as_str(), "" | "ticket"));
+    let service = match &document.days {
+        Some(days) if days.first != days.last => (cx.t("orders.invoice.period"), period(&cx, days)),
+        Some(days) => (cx.t("orders.invoice.service_date"), period(&cx, days)),
+        None => (cx.t("orders.invoice.service_date"), date(document.service_at_ms)),
+    };
+    let outside_number = &order.details.outside_invoice_number;
     let facts = [
         (cx.t("orders.invoice.id"), number.clone()),
         (cx.t("orders.invoice.refers_to"), refers_to.clone()),
         (cx.t("orders.invoice.issued"), date(document.issued_at_ms)),
-        (cx.t("orders.invoice.service"), heading.event_name.clone()),
-        (cx.t("orders.invoice.service_date"), date(document.service_at_ms)),
+        (cx.t("orders.invoice.reference"), parts.map(|it| it.reference.clone()).unwrap_or_default()),
+        (
+            if is_admission { cx.t("orders.invoice.service") } else { cx.t("orders.invoice.product") },
+            heading.event_name.clone(),
+        ),
+        service,
     ];
     let body = html! {
         (back_to_order(&cx, &order))
         article.card.invoice {
             h1 { (title(&cx, document)) }
             @if heading.is_test { (ui::notice(Tone::Warning, cx.t("orders.invoice.test"))) }
-            @if document.is_receipt { p.muted { (cx.t("orders.invoice.not_an_invoice")) } }
+            @if document.is_issued_by_service {
+                p.muted { (cx.t("orders.invoice.issued_separately")) }
+                @if !outside_number.is_empty() { p { (cx.tf("orders.invoice.outside_number", &[("number", outside_number)])) } }
+            } @else if document.is_receipt {
+                p.muted { (cx.t("orders.invoice.not_an_invoice")) }
+            }
             div.columns {
-                (party(&cx, cx.t("orders.invoice.seller"), [&heading.seller_name, &heading.seller_address, &heading.seller_vat_number]))
+                (party(&cx, document, cx.t("orders.invoice.seller"), [&heading.seller_name, &heading.seller_address, &heading.seller_vat_number]))
                 @if let Some(to) = &document.customer {
-                    (party(&cx, cx.t("orders.invoice.customer"), [&to.name, &to.invoice_to, &to.vat_number]))
+                    @let (name, address) = name_and_address(to, parts);
+                    (party(&cx, document, cx.t("orders.invoice.customer"), [name, &address, &to.vat_number]))
                 }
             }
             dl.ticket-facts {
@@ -132,6 +161,9 @@ pub async fn page(cx: Context) -> Reply {
                 @if !document.number.is_empty() {
                     a.button.primary href={ (cx.path()) "/pdf" } { (ui::icon("download")) (cx.t("orders.invoice.pdf")) }
                 }
+                @if document.has_xml {
+                    a.button href={ (cx.path()) "/xml" } { (ui::icon("download")) (cx.t("orders.invoice.xml")) }
+                }
                 // The browser may have fonts that the node lacks.
                 button.button.js-only type="button" data-print { (ui::icon("print")) (cx.t("orders.print")) }
             }
@@ -145,13 +177,37 @@ fn money(cx: &Context, document: &api::Invoice, amount: i64) -> String {
     heading.map(|it| cx.money(amount, &it.currency, it.decimals)).unwrap_or_default()
 }
 
-fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Markup {
+fn period(cx: &Context, days: &api::InvoiceDays) -> String {
+    let [first, last] = [days.first, days.last].map(|day| cx.date(u64::from(day) * DAY_MS, "UTC"));
+    if days.first == days.last { first } else { format!("{first} – {last}") }
+}
+
+/// Returns the company, or else the person, and the lines below that name.
+fn name_and_address<'a>(to: &'a api::Contact, parts: Option<&'a api::BillingAddress>) -> (&'a str, String) {
+    let Some(parts) = parts else {
+        return (to.name.as_str(), to.invoice_to.clone());
+    };
+    let (name, person) =
+        if parts.company.is_empty() { (to.name.as_str(), "") } else { (parts.company.as_str(), to.name.as_str()) };
+    let place = format!("{} {}", parts.postcode, parts.city);
+    let lines = [person, parts.street.as_str(), place.trim(), parts.country.as_str()];
+    (name, Vec::from_iter(lines.into_iter().filter(|it| !it.is_empty())).join("\n"))
+}
+
+fn party(cx: &Context, document: &api::Invoice, role: &str, [name, address, vat_number]: [&str; 3]) -> Markup {
     html! {
         @if !name.is_empty() {
             p {
                 span.muted.small { (role) } br; b { (name) }
                 @for line in address.lines() { br; (line) }
-                @if !vat_number.is_empty() { br; (cx.tf("orders.invoice.vat", &[("number", &vat_number)])) }
+                @if !vat_number.is_empty() {
+                    br;
+                    @if document.has_particulars {
+                        (labelled_number(cx, "orders.invoice.vat", vat_number))
+                    } @else {
+                        (cx.tf("orders.invoice.vat", &[("number", &vat_number)]))
+                    }
+                }
             }
         }
     }
@@ -160,7 +216,15 @@ fn party(cx: &Context, role: &str, [name, address, vat_number]: [&str; 3]) -> Ma
 fn amounts(cx: &Context, document: &api::Invoice) -> Markup {
     let percent = |ppm: u32| format!("{}%", f64::from(ppm) / 10_000.0);
     let describe = |line: &api::InvoiceLine| {
-        cx.text(&format!("orders.invoice.line.{}", line.kind)).unwrap_or("{name}").replace("{name}", &line.description)
+        let kind = if line.product.is_empty() { &line.kind } else { &line.product };
+        let name =
+            cx.text(&format!("orders.invoice.line.{kind}")).unwrap_or("{name}").replace("{name}", &line.description);
+        match &line.days {
+            _ if line.is_reduction && line.kind == "retained" => cx.t("orders.invoice.refund").to_owned(),
+            _ if line.is_reduction => cx.tf("orders.invoice.reduction", &[("name", &name)]),
+            Some(days) if line.days != document.days => format!("{name}, {}", period(cx, days)),
+            _ => name,
+        }
     };
     html! {
         table {
@@ -176,7 +240,14 @@ fn amounts(cx: &Context, document: &api::Invoice) -> Markup {
                     tr {
                         td { @if line.quantity != 0 { (line.quantity) " × " } (describe(line)) }
                         td { (percent(line.tax_ppm)) }
-                        td { (money(cx, document, line.amount)) }
+                        td { (money(cx, document, line.amount + line.discount)) }
+                    }
+                    @if line.discount != 0 {
+                        tr {
+                            td { (cx.t("orders.invoice.discount")) }
+                            td { (percent(line.tax_ppm)) }
+                            td { (money(cx, document, -line.discount)) }
+                        }
                     }
                 }
             }

@@ -1,6 +1,7 @@
 //! Personal data in plain text. It exists only in a node's memory, and is stored in an encrypted record called an
 //! *envelope*.
 
+mod billing;
 mod note;
 
 use onsale_core::features::Feature;
@@ -8,6 +9,7 @@ use onsale_core::stored::Stored;
 use onsale_units::text::person::Terms;
 use onsale_units::{Message, message};
 
+pub use self::billing::Billing;
 use super::answers::StoredAnswer;
 
 /// A person's contact details. Does not implement `Debug`, so that they cannot end up in a log.
@@ -21,8 +23,10 @@ pub struct Person {
     pub phone: String,
     /// The postal address for paper tickets.
     pub paper_to: String,
-    /// The billing address.
+    /// The whole billing address.
     pub invoice_to: String,
+    /// The parts of `invoice_to`, if they are known.
+    pub billing: Billing,
     /// The number of an identity document.
     pub document: String,
     /// The shop's page that notifications link to.
@@ -75,6 +79,7 @@ impl Person {
             order_url,
             vat_number,
             note,
+            billing: _,
             opt_in: _,
             answers: _,
             greeting: _,
@@ -104,6 +109,7 @@ impl Person {
             return Feature::GiftCardRecipients.level();
         }
         let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..].iter().all(|(_, text)| text.is_empty())
+            && self.billing.is_empty()
             && self.opt_in.is_none()
             && self.answers.is_none();
         let feature = if has_only_old_fields { Feature::PersonalData } else { Feature::ContactDetails };
@@ -122,14 +128,17 @@ impl Person {
                 format!("must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces").into(),
             ),
             "vat_number" if text.len() > VAT_BYTES_MAX => Some(message!("order.bytes", VAT_BYTES_MAX)),
+            "billing.country" if onsale_units::country::Country::parse(text).is_none() => {
+                Some(String::from("must be a two-letter code of ISO 3166-1, such as BE").into())
+            }
             _ => None,
         };
-        let fields = self.fields().into_iter();
+        let fields = self.fields().into_iter().chain(self.billing.fields());
         fields.filter_map(|(field, text)| Some((field, check(field, text)?))).collect()
     }
 
     pub fn non_empty_fields<C: FromIterator<(String, String)>>(&self) -> C {
-        let texts = self.fields().into_iter().filter(|(_, text)| !text.is_empty());
+        let texts = self.fields().into_iter().chain(self.billing.fields()).filter(|(_, text)| !text.is_empty());
         let texts = texts.map(|(name, text)| (name.to_owned(), text.clone()));
         let opt_in = self.opt_in.iter().map(|it| ("opt_in".to_owned(), it.wording.clone()));
         let answers = self.answers.iter().flatten().map(|it| {
@@ -170,6 +179,7 @@ impl Person {
             phone: mask(&self.phone, 0, 2),
             paper_to: hide(&self.paper_to),
             invoice_to: hide(&self.invoice_to),
+            billing: self.billing.map(hide),
             document: hide(&self.document),
             order_url: hide(&self.order_url),
             vat_number: hide(&self.vat_number),
@@ -206,6 +216,11 @@ impl Person {
         for text in texts.into_iter().take(count) {
             text.put(&mut bytes);
         }
+        if !self.billing.is_empty() {
+            for (_, text) in self.billing.fields() {
+                text.put(&mut bytes);
+            }
+        }
         bytes
     }
 
@@ -218,7 +233,7 @@ impl Person {
     /// Decodes a person, ignoring any trailing padding.
     pub fn from_bytes(mut bytes: &[u8]) -> Option<Person> {
         let mut next = || String::take(&mut bytes);
-        Some(Person {
+        let person = Person {
             subject: next()?,
             name: next()?,
             language: next()?,
@@ -230,7 +245,8 @@ impl Person {
             order_url: next().unwrap_or_default(),
             vat_number: next().unwrap_or_default(),
             ..note::decode(next().unwrap_or_default())
-        })
+        };
+        Some(Person { billing: Billing::take(&mut bytes), ..person })
     }
 }
 
@@ -255,6 +271,19 @@ mod tests {
         }
         person.vat_number = "DE1".into();
         assert!(Person::from_bytes(&person.to_bytes()) == Some(person));
+    }
+
+    #[test]
+    fn parts_of_a_billing_address_follow_the_released_encoding_and_are_exported_and_masked() {
+        let plain = Person { vat_number: "BE1".into(), ..Person::default() };
+        let billing = Billing { street: "Rue 2".into(), reference: "PO 7".into(), ..Billing::default() };
+        let person = Person { billing, ..plain.clone() };
+        let bytes = [person.to_bytes(), vec![0; 7]].concat();
+        assert!(bytes.starts_with(&plain.to_bytes()));
+        assert!(Person::from_bytes(&bytes) == Some(person.clone()));
+        let masked: Vec<_> = person.masked().non_empty_fields();
+        let names = ["vat_number", "billing.street", "billing.reference"];
+        assert_eq!(masked, names.map(|name| (name.to_owned(), STARS.to_owned())));
     }
 
     #[test]

@@ -42,6 +42,15 @@ impl Notifications for Dispatcher {
         Some(self.resources.print_invoice(record, customer))
     }
 
+    fn invoice_xml(&self, record: &Record, customer: &Person) -> Option<Vec<u8>> {
+        self.resources.invoice_xml(record, customer)
+    }
+
+    fn numbers_invoices(&self, destination: &str) -> bool {
+        let config = self.destinations.get(destination).map(|it| &it.config);
+        config.is_some_and(|it| it.carries == PayloadKind::Invoices && !it.keeps_numbers)
+    }
+
     fn queue_sign_in(&self, email: SignInEmail) -> Result<(), NotQueued> {
         let destination = self.sign_in_destination(&email.organiser).ok_or(NotQueued::NoServer)?;
         let map = self.router.upgrade().and_then(|router| router.map()).ok_or(NotQueued::Busy)?;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use onsale_api::privacy::{OptIn, Person};
+use onsale_api::privacy::{Billing, OptIn, Person};
 use onsale_core::check_in::normalize_name;
 use onsale_core::ids::SaleId;
 use onsale_domain::command::Command;
@@ -90,6 +90,7 @@ impl Violations {
             phone,
             paper_to,
             invoice_to,
+            billing,
             subject,
             order_url,
             vat_number,
@@ -114,6 +115,8 @@ impl Violations {
             }
         }
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
+        let billing = billing.as_ref().map(|it| self.billing(&format!("{field}.billing"), it)).unwrap_or_default();
+        let invoice_to = if billing.is_empty() { joined(invoice_to) } else { billing.on_one_line() };
         let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
         Person {
             subject: line("subject", subject),
@@ -122,7 +125,8 @@ impl Violations {
             mail: line("mail", mail),
             phone: line("phone", phone),
             paper_to: line("paper_to", &joined(paper_to)),
-            invoice_to: line("invoice_to", &joined(invoice_to)),
+            invoice_to: line("invoice_to", &invoice_to),
+            billing,
             document: String::new(),
             order_url: order_url.trim().into(),
             vat_number: line("vat_number", vat_number),
@@ -131,6 +135,22 @@ impl Violations {
             answers: None,
             greeting: None,
         }
+    }
+
+    fn billing(&mut self, field: &str, address: &pb::BillingAddress) -> Billing {
+        let mut line = |name: &str, text: &str| self.text_line(&format!("{field}.{name}"), text);
+        let billing = Billing {
+            company: line("company", &address.company),
+            street: line("street", &address.street),
+            postcode: line("postcode", &address.postcode),
+            city: line("city", &address.city),
+            country: line("country", &address.country).to_ascii_uppercase(),
+            reference: line("reference", &address.reference),
+        };
+        if billing.street.is_empty() && !billing.is_empty() {
+            self.add(&format!("{field}.street"), "must not be empty");
+        }
+        billing
     }
 
     /// Reads a contact whose only purpose is to be notified. Without an email address, the phone number must be valid.

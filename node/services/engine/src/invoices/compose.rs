@@ -5,18 +5,21 @@ use std::sync::{Arc, LazyLock};
 
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
+use onsale_api::time_zone::Zone;
 use onsale_core::ids::{OrderId, PartnerId, SaleId, SeatRef};
 use onsale_core::orders::BankTransfer;
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::event::PriceWithList;
 use onsale_domain::money::invoicing::archive::{History, Record};
-use onsale_domain::money::invoicing::{Document, Draft, Heading, InvoiceItem, Seller, Source, customer_digest};
+use onsale_domain::money::invoicing::{
+    Document, Draft, Heading, InvoiceItem, Issuer, Particulars, Seller, Sold, Source, customer_digest,
+};
 use onsale_domain::orders::vault::{Envelope, Tags};
 use onsale_map::Map;
 use onsale_proto::channel::v1::SeatMap;
 
-use super::event_copy;
+use super::{event_copy, sold};
 use crate::performance::Performance;
 use crate::privacy::MasterKeyFile;
 use crate::profile::Profile;
@@ -28,9 +31,10 @@ pub(super) struct OrderFacts {
     pub filed: Vec<Record>,
     /// The number of documents in the event's copy.
     pub recorded: Option<usize>,
+    pub partner: Option<PartnerId>,
     /// The documents that only the event has: those of a test, and those that the organiser has lost.
     missing: Vec<Record>,
-    drafts: Vec<Draft>,
+    drafts: Vec<(Draft, BTreeMap<InvoiceItem, Sold>)>,
     price: Option<PriceWithList>,
     transfer: Option<(BankTransfer, i64)>,
     is_for_gift_cards: bool,
@@ -44,6 +48,10 @@ pub(super) struct Composer {
     /// The sections whose rows are tables.
     pub tables: Vec<u16>,
     pub seller: Seller,
+    /// The seller's part of them, or `None` until the upgrade is finished.
+    pub particulars: Option<Particulars>,
+    /// The partners whose orders get their invoices from an invoicing service.
+    pub invoiced_by_service: Vec<PartnerId>,
     pub zero_rate_reason: String,
     pub history: History,
     pub is_test: bool,
@@ -67,7 +75,14 @@ pub fn document_id(event_id: SaleId, order: OrderId, earlier: usize, draft: &Dra
 }
 
 impl OrderFacts {
-    pub fn read(sale: &Sale, id: OrderId, filed: Vec<Record>, replaces_receipt: bool, now_ms: u64) -> OrderFacts {
+    pub fn read(
+        sale: &Sale,
+        id: OrderId,
+        filed: Vec<Record>,
+        replaces_receipt: bool,
+        now_ms: u64,
+        zone: &Zone,
+    ) -> OrderFacts {
         let mut missing = event_copy(sale, id);
         missing.retain(|own| filed.iter().all(|it| it.document.number != own.document.number));
         let documents = Vec::from_iter(filed.iter().chain(&missing).map(|it| Arc::clone(&it.document)));
@@ -83,7 +98,12 @@ impl OrderFacts {
                 (draft.issued_at_ms, price) = (now_ms, sale.price_of_hold(hold));
             }
         }
+        let drafts = Vec::from_iter(drafts.into_iter().map(|draft| {
+            let lines = sold::describe(sale, id, &draft, price.as_ref(), zone);
+            (draft, lines)
+        }));
         OrderFacts {
+            partner: sale.order(id).map(|it| it.partner).or_else(|| sale.payment(id).map(|it| it.partner)),
             recorded: sale.extensions().invoices.get(&id).map(|it| it.documents.len()),
             transfer: sale.payment(id).and_then(|payment| {
                 let mut transfer = payment.transfer()?.clone();
@@ -108,16 +128,28 @@ impl Composer {
             let (customer, _) = self.customer(record.customer.as_ref())?;
             records.push(Record { customer, ..record.clone() });
         }
-        for draft in &order.drafts {
-            // Skip an invoice before payment if the seller's details are incomplete, because it would be a receipt.
-            if self.seller.is_complete() || !matches!(draft.source, Source::Advance { .. }) {
-                records.push(self.compose(order, draft, &records)?);
+        let issues_invoices = self.seller.is_complete() && self.issuer(order) == Issuer::Onsale;
+        for (draft, sold) in &order.drafts {
+            // Skip an invoice before payment if it would be a receipt.
+            if issues_invoices || !matches!(draft.source, Source::Advance { .. }) {
+                records.push(self.compose(order, draft, sold, &records)?);
             }
         }
         Ok(records)
     }
 
-    fn compose(&self, order: &OrderFacts, draft: &Draft, earlier: &[Record]) -> Result<Record, Rejection> {
+    fn issuer(&self, order: &OrderFacts) -> Issuer {
+        let has_service = order.partner.is_some_and(|it| self.invoiced_by_service.contains(&it));
+        if has_service { Issuer::Service } else { Issuer::Onsale }
+    }
+
+    fn compose(
+        &self,
+        order: &OrderFacts,
+        draft: &Draft,
+        sold: &BTreeMap<InvoiceItem, Sold>,
+        earlier: &[Record],
+    ) -> Result<Record, Rejection> {
         let invoice = earlier.last().filter(|_| draft.is_credit_note);
         // The event may have erased a customer whom the organiser still has.
         let (customer, digest, language) = match (&draft.customer, earlier.last()) {
@@ -147,8 +179,22 @@ impl Composer {
             String::new()
         };
         let heading = invoice.map_or_else(|| self.heading(order, draft, language), |it| it.document.heading.clone());
-        let zone = onsale_api::time_zone::Zone::find(&heading.time_zone).unwrap_or_default();
+        let zone = Zone::find(&heading.time_zone).unwrap_or_default();
+        let particulars = self.particulars.as_ref().filter(|_| !draft.is_legacy).map(|current| {
+            // A credit note has the issuer, the seller and the products of its invoice.
+            let inherited = invoice.and_then(|it| it.document.particulars.as_ref());
+            let sold = sold.iter().map(|(item, now)| {
+                let mut known = earlier.iter().rev().filter(|_| draft.is_credit_note);
+                (*item, known.find_map(|it| it.document.sold(*item)).map_or(*now, |it| Sold { discount: 0, ..it }))
+            });
+            Particulars {
+                issuer: invoice.map_or_else(|| self.issuer(order), |it| it.document.issuer()),
+                sold: sold.collect(),
+                ..inherited.unwrap_or(current).clone()
+            }
+        });
         let document = Document {
+            particulars,
             id,
             number,
             day: day_number(zone.civil(draft.issued_at_ms as i64).date()),
@@ -207,13 +253,13 @@ impl Composer {
             return Ok(Default::default());
         };
         let master = self.master.open()?;
-        let Person { name, invoice_to, vat_number, language, .. } =
+        let Person { name, invoice_to, billing, vat_number, language, .. } =
             match master.decrypt_person(self.performance.event_id, contact) {
                 // A damaged envelope must not hold up the other orders.
                 Err(Rejection::NotSealed) => return Ok(Default::default()),
                 result => result?,
             };
-        let billed = Person { name, invoice_to, vat_number, ..Person::default() };
+        let billed = Person { name, invoice_to, billing, vat_number, ..Person::default() };
         let envelope = Envelope {
             fingerprint: 0,
             tags: Tags::default(),

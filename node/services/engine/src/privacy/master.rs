@@ -319,14 +319,17 @@ impl MasterKeys {
             mailbox: self.inbox_tag(event_id, &person.mail),
             phone: tag(Field::Phone, &person.phone),
             paper_to: tag(Field::Address, &person.paper_to),
-            // A change of this tag makes the invoice be corrected, so it also covers the VAT number, and the separators
-            // between digits that normalising drops ("1-2" is not "12"). 0 means no address.
+            // A change of this tag makes the invoice be corrected, so it also covers the VAT number, the buyer's
+            // reference, and the separators between digits that normalising drops ("1-2" is not "12"). 0 means no
+            // address.
             invoice_to: match tag(Field::Address, &person.invoice_to) {
                 0 => 0,
                 address => {
                     let separators = normalize::digit_separator_positions(&person.invoice_to);
                     let separators = self.tag(event_id, Field::Word, &separators);
-                    address ^ tag(Field::Document, &person.vat_number) ^ separators
+                    let named = format!("{} {}", person.billing.company, person.billing.reference);
+                    let named = self.tag(event_id, Field::Name, named.trim());
+                    address ^ tag(Field::Document, &person.vat_number) ^ separators ^ named
                 }
             },
             document: tag(Field::Document, &person.document),

@@ -187,6 +187,9 @@ pub fn has_same_mail(one: &Person, other: &Person) -> bool {
 /// billing address, is kept, unless it follows the email address and that has changed.
 fn with_changes(mut own: Person, old: &Person, new: &Person) -> Person {
     let has_new_address = !has_same_mail(old, new);
+    if own.invoice_to == old.invoice_to && (own.billing == old.billing || old.invoice_to != new.invoice_to) {
+        own.billing.clone_from(&new.billing);
+    }
     for (own, old, new, follows_address) in [
         (&mut own.mail, &old.mail, &new.mail, true),
         (&mut own.subject, &old.subject, &new.subject, true),

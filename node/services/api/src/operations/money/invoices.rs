@@ -10,6 +10,7 @@ use crate::reports::{CSV, Format, NDJSON, XLSX};
 use crate::responses::Applied;
 
 pub const PDF: &str = "application/pdf";
+pub const XML: &str = "application/xml";
 
 operations! {
     /// Lists an organiser's invoices, receipts and credit notes.
@@ -44,19 +45,36 @@ operations! {
         docs: |docs| docs.file_response(PDF),
     }
 
+    /// Returns a document that `has_xml` as EN 16931 in UBL. Its customer is masked as in the PDF.
+    GetInvoiceXml: GET "/v1/invoices/{invoice_id}/xml" {
+        policy: needs(ReadMoney).organiser_scoped(),
+        path: { invoice_id: String },
+        query: InvoiceOwner,
+        output: Reply,
+        docs: |docs| docs.file_response(XML),
+    }
+
     /// Lists an order's invoices, also in test mode and while its bank transfer is awaited.
     ListOrderInvoices: GET "/v1/events/{event_id}/orders/{order_id}/invoices" {
-        policy: needs(ReadOrders),
+        policy: needs(ReadOrders).or_agent(),
         path: { event_id: SaleId, order_id: OrderId },
         response: OrderInvoices,
     }
 
     /// Returns one of an order's documents as a PDF.
     PrintOrderInvoice: GET "/v1/events/{event_id}/orders/{order_id}/invoices/{invoice_id}/pdf" {
-        policy: needs(ReadPersonal),
+        policy: needs(ReadPersonal).or_agent(),
         path: { event_id: SaleId, order_id: OrderId, invoice_id: String },
         output: Reply,
         docs: |docs| docs.file_response(PDF),
+    }
+
+    /// Returns one of an order's documents as EN 16931 in UBL, if it `has_xml`.
+    GetOrderInvoiceXml: GET "/v1/events/{event_id}/orders/{order_id}/invoices/{invoice_id}/xml" {
+        policy: needs(ReadPersonal).or_agent(),
+        path: { event_id: SaleId, order_id: OrderId, invoice_id: String },
+        output: Reply,
+        docs: |docs| docs.file_response(XML),
     }
 }
 
@@ -119,6 +137,8 @@ pub struct ListedInvoice {
     pub refers_to: String,
     /// Whether it was issued before its bank transfer arrived.
     pub is_advance: bool,
+    /// Whether it is also a structured invoice. Its PDF is then a Factur-X file.
+    pub has_xml: bool,
     /// The date at the venue.
     pub issued_on: String,
     pub kept_until: String,
