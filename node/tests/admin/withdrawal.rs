@@ -90,6 +90,8 @@ fn buyers_in_the_eu_withdraw_from_memberships_and_from_what_is_left_on_gift_card
     await_balance(node, code, 5_000);
     let bought = spend(node, &add_show(node, OPERA, "EUR"), code, 0).unwrap();
     await_balance(node, code, 2_000);
+    let billing = r#"{"name": "Ada", "email": "ada@buyer.example", "billing_address": "Firm"}"#;
+    node.call_ok("PATCH", &format!("/v1/events/{seller}/orders/{}/contact", id_text(&card)), billing);
     let stale = pb::WithdrawOrderRequest { refund_least: 5_000, ..request(seller, &card) };
     assert_eq!(withdraw(node, stale).unwrap_err(), "REFUND_TOO_SMALL");
     let done = withdraw(node, request(seller, &card)).unwrap();
@@ -97,6 +99,10 @@ fn buyers_in_the_eu_withdraw_from_memberships_and_from_what_is_left_on_gift_card
     await_balance(node, code, 0);
     let order = node.get(&format!("/v1/events/{seller}/orders/{}", id_text(&card)));
     assert_eq!(order["reversals"][0]["reason"], "withdrawn");
+    let get = pb::GetInvoicesRequest { event_id: seller, order_id: card.clone(), ..Default::default() };
+    let filed: pb::GetInvoicesResponse = node.shop_rpc("get_invoices", get).unwrap();
+    let credited = filed.invoices[1].lines.iter().map(|it| (it.kind.as_str(), it.product.as_str(), it.amount));
+    assert_eq!(Vec::from_iter(credited), [("ticket", "gift_card", 5_000), ("retained", "gift_card", -3_000)]);
     // What was spent is still paid for, so a refund of it returns to the card.
     node.post(&format!("{bought}/refund"), r#"{"reason": "ill"}"#);
     await_balance(node, code, 3_000);

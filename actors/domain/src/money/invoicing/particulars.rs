@@ -16,7 +16,7 @@ pub struct Particulars {
     pub seller_country: String,
     pub seller_email: String,
     pub seller_phone: String,
-    /// What each ticket line sells.
+    /// What each ticket line sells. `Retained` is listed only if it is the spent part of a gift card.
     pub sold: BTreeMap<InvoiceItem, Sold>,
 }
 

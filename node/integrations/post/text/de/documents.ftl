@@ -51,6 +51,7 @@ email-invoice-issued_separately = Der Veranstalter stellt die Rechnung oder Rech
 email-invoice-untaxed = Es wird keine Umsatzsteuer berechnet.
 email-invoice-no_payment = Sie müssen nichts zahlen.
 email-invoice-retained = Stornogebühr oder Anpassung
+email-invoice-spent = Bereits eingelöstes Guthaben
 email-invoice-resale_premium = Aufpreis beim Weiterverkauf
 email-invoice-other = Tickets und Gebühren
 email-invoice-test = Diese Veranstaltung ist ein Test. Dieser Beleg ist daher ungültig.

@@ -53,6 +53,7 @@ email-invoice-issued_separately = The organiser issues the invoice or credit not
 email-invoice-untaxed = No VAT is charged.
 email-invoice-no_payment = No payment is due from you.
 email-invoice-retained = Cancellation fee or adjustment
+email-invoice-spent = Already spent from the gift card
 email-invoice-resale_premium = Resale premium
 email-invoice-other = Tickets and fees
 email-invoice-test = This event is a test, so this document is not valid.

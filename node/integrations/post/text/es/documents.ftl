@@ -51,6 +51,7 @@ email-invoice-issued_separately = El organizador emite la factura o la factura r
 email-invoice-untaxed = No se aplica IVA.
 email-invoice-no_payment = No tiene que pagar nada.
 email-invoice-retained = Gastos de anulación o ajuste
+email-invoice-spent = Saldo ya gastado de la tarjeta regalo
 email-invoice-resale_premium = Sobreprecio de reventa
 email-invoice-other = Entradas y gastos
 email-invoice-test = Este evento es una prueba, por lo que este documento no tiene validez.

@@ -53,6 +53,7 @@ email-invoice-issued_separately = L’organisateur émet la facture ou l’avoir
 email-invoice-untaxed = Aucune TVA n’est facturée.
 email-invoice-no_payment = Vous n’avez rien à payer.
 email-invoice-retained = Frais d’annulation ou ajustement
+email-invoice-spent = Montant déjà utilisé de la carte cadeau
 email-invoice-resale_premium = Supplément de revente
 email-invoice-other = Billets et frais
 email-invoice-test = Cet événement est un test : ce document n’a donc aucune valeur.

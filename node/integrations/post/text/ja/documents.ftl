@@ -51,6 +51,7 @@ email-invoice-issued_separately = 請求書または返還請求書は、主催�
 email-invoice-untaxed = VATは課税されません。
 email-invoice-no_payment = お支払いは不要です。
 email-invoice-retained = キャンセル料・調整額
+email-invoice-spent = ギフトカードのご利用済み額
 email-invoice-resale_premium = リセール上乗せ額
 email-invoice-other = チケット代金・手数料
 email-invoice-test = テスト用のイベントのため、この書類は無効です。

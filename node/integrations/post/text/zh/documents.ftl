@@ -51,6 +51,7 @@ email-invoice-issued_separately = 发票或红字发票由主办方另行开具�
 email-invoice-untaxed = 不征收增值税。
 email-invoice-no_payment = 您无需付款。
 email-invoice-retained = 退票手续费或调整
+email-invoice-spent = 礼品卡已使用金额
 email-invoice-resale_premium = 转售溢价
 email-invoice-other = 门票及费用
 email-invoice-test = 本活动处于测试模式，此凭证无效。

@@ -222,6 +222,7 @@ fn amounts(cx: &Context, document: &api::Invoice) -> Markup {
         match &line.days {
             _ if line.is_reduction && line.kind == "retained" => cx.t("orders.invoice.refund").to_owned(),
             _ if line.is_reduction => cx.tf("orders.invoice.reduction", &[("name", &name)]),
+            _ if line.kind == "retained" && line.product == "gift_card" => cx.t("orders.invoice.spent").to_owned(),
             Some(days) if line.days != document.days => format!("{name}, {}", period(cx, days)),
             _ => name,
         }

@@ -192,6 +192,7 @@ shop-orders-invoice-line-ticket = Ticket ({ $name })
 shop-orders-invoice-line-membership = Mitgliedschaft ({ $name })
 shop-orders-invoice-line-gift_card = Geschenkkarte
 shop-orders-invoice-line-retained = Stornogebühr oder Anpassung
+shop-orders-invoice-spent = Bereits eingelöstes Guthaben
 shop-orders-invoice-line-resale_premium = Aufpreis beim Weiterverkauf
 shop-orders-invoice-line-other = Tickets und Gebühren
 shop-orders-data-title = Ihre Daten

@@ -190,6 +190,7 @@ shop-orders-invoice-line-ticket = Ticket ({ $name })
 shop-orders-invoice-line-membership = Membership ({ $name })
 shop-orders-invoice-line-gift_card = Gift card
 shop-orders-invoice-line-retained = Cancellation fee or adjustment
+shop-orders-invoice-spent = Already spent from the gift card
 shop-orders-invoice-line-resale_premium = Resale premium
 shop-orders-invoice-line-other = Tickets and fees
 shop-orders-data-title = Your data

@@ -192,6 +192,7 @@ shop-orders-invoice-line-ticket = Entrada ({ $name })
 shop-orders-invoice-line-membership = Membresía ({ $name })
 shop-orders-invoice-line-gift_card = Tarjeta regalo
 shop-orders-invoice-line-retained = Gastos de anulación o ajuste
+shop-orders-invoice-spent = Saldo ya gastado de la tarjeta regalo
 shop-orders-invoice-line-resale_premium = Sobreprecio de reventa
 shop-orders-invoice-line-other = Entradas y gastos
 shop-orders-data-title = Sus datos

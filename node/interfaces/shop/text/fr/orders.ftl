@@ -192,6 +192,7 @@ shop-orders-invoice-line-ticket = Billet ({ $name })
 shop-orders-invoice-line-membership = Adhésion ({ $name })
 shop-orders-invoice-line-gift_card = Carte cadeau
 shop-orders-invoice-line-retained = Frais d’annulation ou ajustement
+shop-orders-invoice-spent = Montant déjà utilisé de la carte cadeau
 shop-orders-invoice-line-resale_premium = Supplément de revente
 shop-orders-invoice-line-other = Billets et frais
 shop-orders-data-title = Vos données

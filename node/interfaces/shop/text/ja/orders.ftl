@@ -188,6 +188,7 @@ shop-orders-invoice-line-ticket = チケット（{ $name }）
 shop-orders-invoice-line-membership = 会員資格（{ $name }）
 shop-orders-invoice-line-gift_card = ギフトカード
 shop-orders-invoice-line-retained = キャンセル料・調整額
+shop-orders-invoice-spent = ギフトカードのご利用済み額
 shop-orders-invoice-line-resale_premium = リセール上乗せ額
 shop-orders-invoice-line-other = チケット代金・手数料
 shop-orders-data-title = お客様のデータ

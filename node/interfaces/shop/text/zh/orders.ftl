@@ -186,6 +186,7 @@ shop-orders-invoice-line-ticket = 门票（{ $name }）
 shop-orders-invoice-line-membership = 会员资格（{ $name }）
 shop-orders-invoice-line-gift_card = 礼品卡
 shop-orders-invoice-line-retained = 退票手续费或调整
+shop-orders-invoice-spent = 礼品卡已使用金额
 shop-orders-invoice-line-resale_premium = 转售溢价
 shop-orders-invoice-line-other = 门票及费用
 shop-orders-data-title = 您的个人信息

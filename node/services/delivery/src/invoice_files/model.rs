@@ -106,7 +106,8 @@ impl<'a> Model<'a> {
                 SoldKind::GiftCard => self.text("gift_card"),
             },
             InvoiceItem::Fee { .. } if !label.is_empty() || document.particulars.is_none() => label,
-            InvoiceItem::Retained => self.text(if document.is_reduction(line) { "refund" } else { "retained" }),
+            InvoiceItem::Retained if document.is_reduction(line) => self.text("refund"),
+            InvoiceItem::Retained => self.text(if sold.is_some() { "spent" } else { "retained" }),
             InvoiceItem::ResalePremium => self.text("resale_premium"),
             InvoiceItem::Fee { .. } | InvoiceItem::Unitemised | InvoiceItem::Tax => self.text("other"),
         };

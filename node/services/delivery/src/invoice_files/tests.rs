@@ -174,6 +174,18 @@ fn credit_note_shows_only_the_money_that_moves() {
 }
 
 #[test]
+fn spent_part_of_a_gift_card_is_no_cancellation_fee() {
+    let lines = [(CARD, 0, 1, 5_000), (InvoiceItem::Retained, 0, 0, -3_000)];
+    let mut document = Document { amounts: amounts(&lines), ..credit_note() };
+    let sold = Sold { kind: SoldKind::GiftCard, days: None, discount: 0 };
+    document.particulars.as_mut().unwrap().sold = BTreeMap::from([(CARD, sold), (InvoiceItem::Retained, sold)]);
+    let page = printed(document, &belgian());
+    let names = Vec::from_iter(page.lines.iter().map(|it| it[0].as_str()));
+    assert_eq!(names, ["Gift card", "Already spent from the gift card"]);
+    assert_eq!(page.totals.last(), Some(&fact("Total credited", "20.00 EUR")));
+}
+
+#[test]
 fn document_of_an_earlier_release_is_printed_as_before() {
     let mut document = Document { particulars: None, ..credit_note() };
     document.heading.seller.vat_number = "12/345/67890".into();

@@ -10,6 +10,7 @@ use onsale_domain::Sale;
 use onsale_domain::event::PriceWithList;
 use onsale_domain::money::invoicing::{Days, Draft, InvoiceItem, Sold, SoldKind, Source};
 use onsale_domain::promotions::memberships::{Period, Term};
+use onsale_domain::sale::after_sale::ReversalReason;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -23,7 +24,12 @@ pub(super) fn describe(
 ) -> BTreeMap<InvoiceItem, Sold> {
     let tickets = sale.tickets(order).unwrap_or_default();
     let listed = price.map(|it| it.price.list_prices()).unwrap_or_default();
+    let is_withdrawn = sale.reversals(order).iter().any(|it| it.reason == ReversalReason::Withdrawn);
     let lines = draft.amounts.lines.iter().filter_map(|line| {
+        // A withdrawal is free of charge. What stays with the order pays for what its cards have bought.
+        if line.item == InvoiceItem::Retained && is_withdrawn && sale.kind() == SaleKind::GiftCards {
+            return Some((line.item, Sold { kind: SoldKind::GiftCard, days: None, discount: 0 }));
+        }
         let InvoiceItem::Ticket { place, kind: type_index, section, .. } = line.item else {
             return None;
         };
