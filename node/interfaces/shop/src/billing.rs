@@ -95,6 +95,11 @@ impl Billing {
     }
 }
 
+/// Returns the form's field that shows an error in a field of the API's contact.
+pub(crate) fn form_field(name: &str) -> &str {
+    if name.starts_with("billing.") { "invoice_to" } else { name }
+}
+
 /// Labels a number as a VAT number if it has a country's prefix, and otherwise as a tax number.
 pub(crate) fn labelled_number(cx: &Context, vat_key: &str, number: &str) -> String {
     let key = if Country::of_vat_number(number).is_some() { vat_key } else { "orders.invoice.tax_number" };

@@ -223,7 +223,11 @@ impl Basket {
         let events = self.parts().count();
         let answers = Vec::from_iter(self.parts().map(|part| part.answers.for_link(events)));
         let sealed = (self, &self.others, answers, &self.details.billing, &self.details.opt_in);
-        let appendices = Vec::from_iter(self.parts().map(Basket::appendix));
+        let mut appendices = Vec::from_iter(self.parts().map(Basket::appendix));
+        // The parts share the billing details, so the link has them once.
+        for appendix in appendices.iter_mut().skip(1) {
+            appendix.billing = BillingRest::default();
+        }
         cx.seal_until(PURPOSE, &(sealed, appendices), expires_at_ms)
     }
 

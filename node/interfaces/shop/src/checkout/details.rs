@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::typed_recipient::{self, Recipient};
-use crate::billing::Billing;
+use crate::billing::{Billing, form_field};
 use crate::prelude::*;
 
 /// Maximum lengths in characters. Even at four bytes per character, they fit the engine's `TEXT_BYTES_MAX`.
@@ -108,7 +108,7 @@ impl FormErrors {
         let mut field = String::new();
         if let Error::Refused(refusal) = &error {
             for path in &refusal.fields {
-                match path.rsplit_once("contact.").map(|(_, name)| name) {
+                match path.rsplit_once("contact.").map(|(_, name)| form_field(name)) {
                     Some("mail") => self.add("email", cx.t("checkout.email_invalid")),
                     Some("name") => self.add("name", cx.t("checkout.name_missing")),
                     Some("paper_to") => self.add(&format!("{prefix}address"), cx.t("checkout.address_missing")),

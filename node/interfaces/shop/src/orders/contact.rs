@@ -4,7 +4,7 @@
 //! `subject` identifies the person for data export and erasure.
 
 use super::{back_to_order, invoice, recent};
-use crate::billing::Billing;
+use crate::billing::{Billing, form_field};
 use crate::order_link::{Order, OrderLink, ticket_position, tickets};
 use crate::prelude::*;
 use crate::sign_in;
@@ -23,7 +23,7 @@ impl Problem {
     fn from_error(cx: &Context, error: Error) -> Result<Problem, Error> {
         if let Error::Refused(refusal) = &error
             && let Some(path) = refusal.fields.first()
-            && let Some(field) = path.strip_prefix("contact.")
+            && let Some(field) = path.strip_prefix("contact.").map(form_field)
             && let Some(message) = cx.text(&format!("orders.invalid.{field}"))
         {
             return Ok(Problem { field: field.into(), message: message.into() });
