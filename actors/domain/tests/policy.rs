@@ -30,6 +30,7 @@ mod memberships;
 mod month;
 mod museum;
 mod on_sale;
+mod online;
 mod parsing;
 mod plan;
 mod postings;

@@ -350,6 +350,9 @@ with_organiser_commands! {
     126 SetSectionStatus "set_section_status" Operator Frees Remembered Other 4 =>
         { sections: Vec<u16>, status: crate::event::sections::SectionStatus, keeps_passes: bool }
         seasons: Ok(()), apply: sale.set_section_status(sections, *status, *keeps_passes, changes);
+    239 SetOnlineAccess "set_online_access" Operator Neither Remembered Other 5 =>
+        { change: Option<Box<crate::event::online::OnlineChange>> }
+        seasons: Ok(()), apply: sale.set_online_access(change.as_deref(), changes);
     127 RecordHolders "record_holders" Leader Neither Repeated Other 4 =>
         { holdings: Vec<crate::money::ledger::holders::Holding> }
         seasons: Ok(()), apply: sale.record_holders(holdings);

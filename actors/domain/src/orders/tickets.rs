@@ -11,6 +11,7 @@ use onsale_core::order::OrderState;
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 
+use crate::event::online::{Attendance, OnlineAccess};
 use crate::event::sections::{PlanState, SectionStatus};
 use crate::orders::purchase::{SourceKind, SourceStatus};
 use crate::orders::ticket_records::TicketRecords;
@@ -72,6 +73,21 @@ impl Sale {
 
     /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
     pub fn entry_block_reason(&self, ticket: &Ticket) -> Option<Reason> {
+        self.block_reason(ticket).or_else(|| self.is_online_section(ticket.place.section).then_some(Reason::Blocked))
+    }
+
+    /// Returns the link and the note for a ticket's holder, if the ticket has them and is valid now.
+    pub fn online_access_of(&self, ticket: &Ticket) -> Option<&OnlineAccess> {
+        // A lease has tickets that are not sold yet.
+        self.online_access().filter(|_| {
+            self.section_attendance(ticket.place.section) != Attendance::InPerson
+                && self.block_reason(ticket).is_none()
+                && self.lease(ticket.order).is_err()
+        })
+    }
+
+    /// Returns why a paid ticket can currently be used neither at a gate nor online.
+    pub fn block_reason(&self, ticket: &Ticket) -> Option<Reason> {
         let is_offered = self.is_on_resale(ticket.number);
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
         if self.is_event_cancelled() || self.is_section_cancelled(ticket) {

@@ -46,6 +46,8 @@ pub struct Extensions {
     /// `None` unless add-ons were bought after their tickets.
     pub add_ons: Option<Arc<crate::orders::parties::AddOnLinks>>,
     pub options: Arc<crate::event::options::EventOptions>,
+    /// `None` unless the event, or some of its sections, can be attended online.
+    pub online: Option<Arc<crate::event::online::OnlineAccess>>,
     pub directory_entry: Option<DirectoryEntry>,
     /// `None` until a partner is first kept from selling.
     pub sellers: Option<Arc<crate::event::sellers::Sellers>>,
@@ -83,7 +85,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online]
     references
     sellers
     referrals

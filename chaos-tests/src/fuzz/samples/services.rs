@@ -59,7 +59,8 @@ pub fn policy(text: &str) -> Result<Policy, onsale_prices::ParseErrors> {
 }
 
 #[rustfmt::skip] // One command a line.
-pub(super) fn plan() -> [Service; 2] {
+pub(super) fn plan() -> [Service; 3] {
+    let online = onsale_domain::event::online::OnlineChange { url: Some("https://a.example".into()), sections: Some([1].into()), ..Default::default() };
     let revision = onsale_domain::administration::plan::PlanRevision {
         venue: super::venue(), layout: Arc::new(vec![1, 2]), retired_seats: vec![super::seat(9)],
         prices: Some(onsale_domain::administration::plan::NewPrices { replaces: 1, list: super::prices::list(1, 2) }),
@@ -68,6 +69,7 @@ pub(super) fn plan() -> [Service; 2] {
     [
         Service::RevisePlan { revision: Arc::new(revision) },
         Service::SetSectionStatus { sections: vec![1], status: onsale_domain::event::sections::SectionStatus::Cancelled, keeps_passes: true },
+        Service::SetOnlineAccess { change: Some(Box::new(online)) },
     ]
 }
 

@@ -9,6 +9,7 @@ use onsale_core::waiting_room::pace::AdmissionLimits;
 use onsale_core::waiting_room::shuffle::Seed;
 use onsale_core::waiting_room::{LaneRules, Plan, Token};
 use onsale_domain::command::{Command, Service};
+use onsale_domain::event::online::OnlineChange;
 use onsale_domain::event::schedule::Schedule;
 use onsale_domain::holds::room::SetRoom;
 use onsale_domain::money::ledger::holders::{Holding, PlatformFee};
@@ -23,6 +24,7 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (1, ask_question),
     (2, record_holder),
     (1, exclude_partner),
+    (1, change_online_access),
     (1, add_buyer_email),
     (2, change_phase),
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
@@ -59,6 +61,17 @@ fn exclude_partner(d: &Draw<'_>) -> Option<()> {
     d.send(Service::SetSellers { sellers })?;
     d.send(Service::AdmitLostHold { hold_key: 5 })?;
     d.send(Service::SetSellers { sellers: Default::default() })
+}
+
+/// Leaves the gates open, because the other generators need their scans.
+fn change_online_access(d: &Draw<'_>) -> Option<()> {
+    let change = OnlineChange {
+        url: Some(format!("https://stream.example/{}", d.now_ms)),
+        sections: d.one_in(2).then(|| [0].into()),
+        admits_at_venue: Some(true),
+        ..OnlineChange::default()
+    };
+    d.send(Service::SetOnlineAccess { change: (!d.one_in(4)).then(|| Box::new(change)) })
 }
 
 fn add_buyer_email(d: &Draw<'_>) -> Option<()> {

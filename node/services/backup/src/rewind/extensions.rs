@@ -42,7 +42,9 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone with the policy.
         checkout_terms: _,
         // Revisions are undone, and reinstated with the orders. Closed and cancelled sections stay off sale.
-        plan: _,
+        plan,
+        // Kept, so that a link that was replaced does not return. Undone if its sections may be of a later plan.
+        online,
         // Undone with their payments.
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
@@ -82,6 +84,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     if let Some(later) = &last.gift_cards {
         Arc::make_mut(gift_cards.get_or_insert_default()).keep_later(later);
     }
+    if plan.revisions == last.plan.revisions {
+        online.clone_from(&last.online);
+    }
+    undone.record_if_changed("online link", *online != last.online);
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
@@ -210,6 +216,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
         options: last.options,
+        online: last.online,
         plan: Arc::new(PlanState { to_refund: BTreeSet::new(), ..Arc::unwrap_or_clone(last.plan) }),
         season_cards: last.season_cards,
         renewals: last.renewals,
@@ -263,6 +270,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         // The current settings are kept, and the resolver counts the uses of shared codes again.
         shares: _,
         options: _,
+        online: _,
         sellers: _,
         series: _,
         directory_entry: _,

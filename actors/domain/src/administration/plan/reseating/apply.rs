@@ -79,6 +79,10 @@ impl Sale {
         }
         self.vault.reorder_checkouts(&reordered);
         self.extensions.moved.last_request = Some(moves.request);
+        // Sections that are only online stay as they are. Their replacement would be refused at the gates.
+        if let Some(online) = self.extensions.online.as_mut().filter(|it| it.admits_at_venue) {
+            Arc::make_mut(online).follow_move(&moves.sections);
+        }
         self.announce_move(moves, changes);
         for (order, amount) in refunds {
             self.refund_difference(order, amount);
