@@ -35,6 +35,7 @@ mod members;
 mod moves;
 mod my_tickets;
 mod offer;
+mod online;
 mod partner_webhooks;
 mod payments;
 mod prices;

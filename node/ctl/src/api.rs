@@ -24,6 +24,7 @@ pub use onsale_api::operations::events::ledger::*;
 pub use onsale_api::operations::events::lifecycle::*;
 pub use onsale_api::operations::events::members::*;
 pub use onsale_api::operations::events::moves::*;
+pub use onsale_api::operations::events::online::*;
 pub use onsale_api::operations::events::prices::*;
 pub use onsale_api::operations::events::promo_codes::*;
 pub use onsale_api::operations::events::revision::*;

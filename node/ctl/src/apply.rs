@@ -223,6 +223,7 @@ fn execute(
             terminal::warn(&client.send(&api::ChangeEvent { event_id, body: *change })?.warnings)
         }
         Step::Listing(body) => client.execute(&api::SetListing { event_id, body })?,
+        Step::Online(body) => client.execute(&api::ChangeOnline { event_id, body })?,
         Step::Sellers { invited_only } => client.execute(&api::RestrictSellers {
             event_id,
             query: Default::default(),

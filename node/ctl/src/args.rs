@@ -15,7 +15,7 @@ use onsale_core::ids::SaleId;
 
 pub use self::access::{Keys, Partners};
 pub use self::events::{
-    Apply, Change, Create, EditListing, Events, Relocate, Revise, RuleChanges, Seats, Sections, SetRules,
+    Apply, Change, Create, EditListing, Events, Online, Relocate, Revise, RuleChanges, Seats, Sections, SetRules,
 };
 pub use self::nodes::{Groups, Nodes, Upgrade};
 pub use self::orders::{Holds, OrderOrHold, Orders, Payments, Search, Tickets};

@@ -34,6 +34,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> Result<Output> {
             crate::revision::set_capacity(client, event, section, places, dry_run)
         }
         Events::Apply(apply) => apply::run(client, apply, as_json),
+        Events::Online(args) => crate::online::run(client, args),
         Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, None),
         Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, None),
         Events::CancelSections { selection, keep_passes, refund_passes, yes: _ } => {

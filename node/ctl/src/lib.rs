@@ -34,6 +34,7 @@ mod mapping;
 mod master_key;
 mod members;
 mod nodes;
+mod online;
 mod operations;
 mod order_details;
 mod organisers;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use onsale_api::listing::Listing;
+use onsale_api::online::OnlineEdit;
 use onsale_api::performance::{Details, named_zone};
 use onsale_api::requests::{self, ChangeChannel, ChangeRules, EnableQueue, Note, QueueLane, Rules};
 use onsale_api::{price_list, timestamp};
@@ -38,6 +39,7 @@ pub struct EventFile {
     pub sale_opens_at: Option<String>,
     pub sale_closes_at: Option<String>,
     pub listing: Option<Listing>,
+    pub online: Option<OnlineEdit>,
     pub invited_only: Option<bool>,
     #[serde(default)]
     pub test_mode: bool,

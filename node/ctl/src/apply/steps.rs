@@ -9,6 +9,7 @@ use std::fmt;
 use anyhow::{Result, anyhow, bail};
 use onsale_api::listing::Listing;
 use onsale_api::local_time::at_venue;
+use onsale_api::online::OnlineEdit;
 use onsale_api::requests::{Ceiling, ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{policy_file, price_list, timestamp};
@@ -34,6 +35,7 @@ pub enum Step {
         has_buyers: bool,
     },
     Listing(Listing),
+    Online(OnlineEdit),
     Sellers {
         invited_only: bool,
     },
@@ -77,6 +79,7 @@ impl fmt::Display for Step {
                 Ok(())
             }
             Step::Listing(_) => write!(f, "set the listing"),
+            Step::Online(_) => write!(f, "set the online link and its sections"),
             Step::Sellers { invited_only: true } => write!(f, "admit only invited partners"),
             Step::Sellers { invited_only: false } => write!(f, "admit all partners"),
             Step::OpenAt(time) => write!(f, "open the sale at {}", at_venue(time)),
@@ -143,6 +146,10 @@ pub(crate) fn plan_creation(desired: &DesiredEvent) -> Result<Vec<Step>> {
         vec![Step::Create { places: desired.places, starts_at: spec.starts_at.clone(), test_mode: spec.test_mode }];
     steps.extend(prices.as_ref().map(|prices| Step::Prices { text: prices.text.clone(), changes: Vec::new() }));
     steps.extend(desired.policy.clone().map(Step::Policy));
+    if let Some(online) = &spec.online {
+        online.to_change(&desired.map).map_err(|problem| anyhow!("online: {}", problem.detail))?;
+        steps.push(Step::Online(online.clone()));
+    }
     steps.extend(spec.listing.clone().map(Step::Listing));
     steps.extend(spec.invited_only.map(|invited_only| Step::Sellers { invited_only }));
     steps.extend(spec.note.clone().map(Step::Note));
@@ -267,6 +274,9 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         }
         // Rescheduling shifts the stored entry times, so set the policy again to restore those in the file.
         steps.extend((is_moved || !is_same).then(|| Step::Policy(text.clone())));
+    }
+    if let Some(online) = &spec.online {
+        steps.extend(crate::online::differs(client, id, online)?.then(|| Step::Online(online.clone())));
     }
     let has_opened = event.phase != "announced" || event.has_waiting_room;
     steps.extend(performance::changed_listing(client, spec, id, has_opened)?.map(Step::Listing));

@@ -170,6 +170,8 @@ pub enum Events {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Show or set the link that only the holders of valid tickets get.
+    Online(Online),
     /// Stop selling sections or days. Their tickets stay valid.
     CloseSections(Sections),
     /// Put closed sections or days on sale again.
@@ -471,4 +473,28 @@ fn channel(text: &str) -> Result<ChangeChannel, String> {
         cap,
         hold_ttl_s: ttl_s.map(number).transpose()?,
     })
+}
+
+#[derive(ClapArgs, Debug)]
+pub struct Online {
+    /// Event ID or unique name.
+    pub event: SaleId,
+    /// The https link, or "" if it follows later.
+    #[arg(long, value_name = "URL")]
+    pub link: Option<String>,
+    /// A note for the holders, such as a passcode.
+    #[arg(long)]
+    pub note: Option<String>,
+    /// Give the link only to the tickets of this section. Can be repeated.
+    #[arg(long, value_name = "NAME")]
+    pub section: Vec<String>,
+    /// Give the link to the tickets of all sections again.
+    #[arg(long, conflicts_with = "section")]
+    pub all_sections: bool,
+    /// Whether the tickets with the link also admit to the venue.
+    #[arg(long, value_name = "BOOL")]
+    pub admits_at_venue: Option<bool>,
+    /// Delete the link, so that the event is attended only in person.
+    #[arg(long, conflicts_with_all = ["link", "note", "section", "all_sections", "admits_at_venue"])]
+    pub remove: bool,
 }

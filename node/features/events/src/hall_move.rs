@@ -76,7 +76,12 @@ impl EventAdmin {
         }
 
         // Prepare: build the revision and find each party's new seats.
-        let matching = Matching::new(&current, &policy, &plan_state, &mut hall.seat_map, &request)?;
+        let read = self.node.read(&replica, |sale, _| {
+            let online = sale.online_access().filter(|it| !it.admits_at_venue);
+            online.map(|it| it.sections.clone()).unwrap_or_default()
+        });
+        let online_sections = read.await?;
+        let matching = Matching::new(&current, &policy, &plan_state, &online_sections, &mut hall.seat_map, &request)?;
         let revision = Revision {
             plan: Wanted::AnotherHall(Box::new(hall)),
             hints: matching.hints(),

@@ -15,6 +15,7 @@ pub mod layout;
 mod lifecycle;
 mod membership_plans;
 mod moves;
+mod online;
 mod past;
 mod policy;
 mod price_preview;
@@ -137,6 +138,7 @@ pub fn routes(routes: &mut Routes<'_, EventAdmin>) {
     lifecycle::routes(routes);
     membership_plans::routes(routes);
     moves::routes(routes);
+    online::routes(routes);
     past::routes(routes);
     policy::routes(routes);
     price_preview::routes(routes);

@@ -19,7 +19,8 @@ use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_engine::seat_names::SeatNames;
 use onsale_proto::channel::v1::{
-    GetTicketsRequest, GetTicketsResponse, ReissueTicketRequest, ReissueTicketResponse, RotatingCode, Ticket,
+    GetTicketsRequest, GetTicketsResponse, OnlineAccess, ReissueTicketRequest, ReissueTicketResponse, RotatingCode,
+    Ticket,
 };
 use onsale_tickets::rotating::PERIOD_S;
 use onsale_tickets::{EventKey, TicketId, svg};
@@ -83,6 +84,10 @@ impl OrderTickets {
                     gift_card_value,
                     starts_ms: Some(product.starts_ms.unwrap_or(0)),
                     season_code: sale.shown_season_code(&ticket).unwrap_or_default(),
+                    attendance: onsale_api::online::to_proto(sale.section_attendance(section)).into(),
+                    online: sale
+                        .online_access_of(&ticket)
+                        .map(|it| OnlineAccess { url: it.url.clone(), note: it.note.clone() }),
                     ..Ticket::default()
                 },
                 ticket,
@@ -229,7 +234,7 @@ fn for_giver(mut ticket: Ticket) -> Ticket {
     for secret in [code, drawn, typed_number, season_code, gift_card_code, medium] {
         secret.clear();
     }
-    Ticket { rotating: None, ..ticket }
+    Ticket { rotating: None, online: None, ..ticket }
 }
 
 /// The form in which a response has a ticket's static code, as opposed to its rotating one.

@@ -30,6 +30,7 @@ pub mod mailings;
 pub mod marketing;
 pub mod master_key;
 pub mod members;
+pub mod online;
 pub mod operation;
 pub mod operations;
 pub mod pairing;

@@ -28,7 +28,7 @@ macro_rules! modules {
 
 modules! {
     "Events": events::lifecycle, events::seats, events::series, events::imports, events::moves, platform::moves,
-        events::live, events::section_status;
+        events::live, events::online, events::section_status;
     "Halls": events::halls, events::revision, events::hall_move;
     "Catalogue": events::catalogue, platform::catalogue, team::profile, messages::mail_server, platform::checklist,
         events::checklist, team::uploads;

@@ -45,7 +45,7 @@ pub struct NewCapacity {
 }
 
 /// A section's index or name.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum SectionChoice {
     Index(u16),

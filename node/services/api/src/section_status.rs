@@ -83,17 +83,7 @@ impl SetSectionStatus {
         if self.days.len() > DAYS_MAX {
             return invalid(format!("days: must have at most {DAYS_MAX} dates"));
         }
-        let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
-        let mut found = Vec::new();
-        for choice in &self.sections {
-            found.push(match choice {
-                SectionChoice::Index(index) => *index,
-                SectionChoice::Name(name) => match names.find(name) {
-                    Some(index) => index as u16,
-                    None => return invalid(format!("sections: the event has no section {name:?}")),
-                },
-            });
-        }
+        let mut found = section_indices(&self.sections, map)?;
         for day in &self.days {
             let Ok(date) = day.parse::<jiff::civil::Date>() else {
                 return invalid(format!("days: {day:?} is not a date such as 2027-03-02"));
@@ -115,4 +105,19 @@ impl SetSectionStatus {
         found.dedup();
         Ok(found)
     }
+}
+
+pub(crate) fn section_indices(choices: &[SectionChoice], map: &SeatMap) -> Result<Vec<u16>, Problem> {
+    let names = onsale_units::text::Names::new(onsale_plan::revision::section_names(map));
+    let mut found = Vec::new();
+    for choice in choices {
+        found.push(match choice {
+            SectionChoice::Index(index) => *index,
+            SectionChoice::Name(name) => match names.find(name) {
+                Some(index) => index as u16,
+                None => return invalid(format!("sections: the event has no section {name:?}")),
+            },
+        });
+    }
+    Ok(found)
 }

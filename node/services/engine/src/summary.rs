@@ -4,7 +4,7 @@ use onsale_core::ids::ChannelId;
 use onsale_core::rejection::Phase;
 use onsale_domain::Sale;
 use onsale_domain::sale::after_sale::EventStatus;
-use onsale_proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
+use onsale_proto::channel::v1::{Attendance, Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
 
 use crate::offer::{Offer, opens_at_ms};
 
@@ -24,6 +24,7 @@ pub struct SaleSummary {
     pub sold_out: bool,
     pub tickets_available: u32,
     pub stops: Vec<String>,
+    pub attendance: Attendance,
 }
 
 impl SaleSummary {
@@ -80,6 +81,7 @@ impl SaleSummary {
             sold_out: counts.held == 0 && available_now == 0 && available_later == 0,
             tickets_available: if phase == Phase::Closed { 0 } else { available_now },
             stops: transport_line.map_or_else(Vec::new, |line| line.stops.clone()),
+            attendance: onsale_api::online::to_proto(sale.attendance()),
         }
     }
 
@@ -97,6 +99,7 @@ impl SaleSummary {
             sold_out,
             tickets_available,
             stops,
+            attendance,
         } = self;
         Event {
             phase: phase.into(),
@@ -111,6 +114,7 @@ impl SaleSummary {
             sold_out,
             tickets_available,
             stops,
+            attendance: attendance.into(),
             ..event
         }
     }
@@ -120,6 +124,7 @@ impl From<Event> for SaleSummary {
     fn from(event: Event) -> SaleSummary {
         SaleSummary {
             phase: event.phase(),
+            attendance: event.attendance(),
             seats: event.seats.unwrap_or_default(),
             waiting_room: event.waiting_room,
             prices: event.prices,

@@ -547,6 +547,7 @@ impl Route {
             (_, "/leases/{order_id}/report") => json!({ "sold": [1] }),
             (_, "/leases/{order_id}/end") => json!({ "accept_unreported": 0 }),
             (_, "/cancel") => json!({ "name": "Aida" }),
+            ("PATCH", "/online") => json!({ "url": "https://stream.example/a", "admits_at_venue": true }),
             ("POST", "/sections/status") => json!({ "status": "open", "sections": [0] }),
             (_, "/postpone") => json!({ "starts_at": "2099-06-01", "answer_until": "2099-01-01" }),
             (_, "/orders/{order_id}/refund") => json!({ "reason": "ill" }),

@@ -38,6 +38,7 @@ impl Matching {
         current: &SeatMap,
         policy: &Policy,
         state: &PlanState,
+        online_sections: &BTreeSet<u16>,
         hall: &mut SeatMap,
         request: &MoveToHall,
     ) -> Result<Matching, Problem> {
@@ -49,7 +50,8 @@ impl Matching {
         let passes = inventory.passes.iter().flat_map(|it| it.includes.iter().chain([&it.section]));
         let products = passes
             .chain(inventory.additions.iter().map(|it| &it.section))
-            .chain(inventory.slots.iter().map(|it| &it.section));
+            .chain(inventory.slots.iter().map(|it| &it.section))
+            .chain(online_sections);
         // A cancelled area is left behind with its hall, unless the new one has it too or it stands for a day.
         let stays_cancelled = |index: &u16| {
             let mut rules = policy.entry.rules.iter();

@@ -23,6 +23,7 @@ use onsale_core::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_core::orders::PriceList;
 use onsale_core::seating::Purpose;
 use onsale_domain::command::{Command, Service};
+use onsale_domain::event::online::OnlineChange;
 use onsale_domain::orders::vault::Terms;
 use onsale_engine::performance::Performance;
 use onsale_log::v1::map_change::Change;
@@ -57,6 +58,7 @@ pub(crate) struct SourceEvent {
     /// The shared limits that a copy outside the series gets as its own.
     offers: Vec<onsale_core::promo_codes::shared::Terms>,
     privacy: Arc<Terms>,
+    online: Option<OnlineChange>,
     /// The blocked seats, grouped by purpose.
     blocked: Vec<(Option<String>, Vec<SeatRef>)>,
 }
@@ -280,6 +282,11 @@ impl EventAdmin {
                 *seats = seats.iter().filter_map(|seat| indices.get(seat).copied()).collect();
             }
         }
+        let online = self.node.read(&replica, |sale, _| sale.online_access().cloned()).await?;
+        let online = online.and_then(|it| crate::online::for_copy(&it, &map));
+        if online.is_some() {
+            warnings.push(message!("online.copy"));
+        }
         let policy = onsale_api::stored_policy::convert(&policy);
         let policy_text = onsale_api::price_list::policy_text(policy.source.as_bytes()).ok();
         let mut source = SourceEvent {
@@ -298,6 +305,7 @@ impl EventAdmin {
             warnings,
             listing: event.listing,
             privacy,
+            online,
             blocked,
         };
         // A copy that opened by itself would sell without a queue.
@@ -404,6 +412,9 @@ impl EventAdmin {
         self.node.run_service(sale_id, key(), Service::SetPrivacy { terms }).await?;
         if !note.is_empty() {
             self.node.command(sale_id, key(), Command::SetNote { note }).await?;
+        }
+        if let Some(change) = original.online.clone() {
+            self.node.run_service(sale_id, key(), Service::SetOnlineAccess { change: Some(Box::new(change)) }).await?;
         }
         for (purpose, seats) in &original.blocked {
             // Leave half of each command record for the purpose and the audit principal.

@@ -116,7 +116,10 @@ function check(bundle, { ticket, proof }, scan) {
   if (ticket.is_blocked) {
     return [
       "blocked",
-      sentence("gate.blocked", "the ticket is up for resale, its payment is disputed, or its group is incomplete"),
+      sentence(
+        "gate.blocked",
+        "the ticket is only for attending online, it is up for resale, its payment is disputed, or its group is incomplete",
+      ),
     ];
   }
   if (scan.exit) return undefined;

@@ -8,6 +8,7 @@ import { icon } from "../icons.js";
 import { typeName } from "../products/fields.js";
 import { kindText, productChecks, productForm, validityText } from "../products/form.js";
 import { KINDS, loadKind } from "../products/kinds.js";
+import { onlinePanel } from "../products/online.js";
 import { saveProducts } from "../products/save.js";
 import { changeSections } from "../section-status.js";
 import { table } from "../table.js";
@@ -135,5 +136,6 @@ export async function open(page) {
         bar(!listing.stops.length && addButton("admission"), days.length > 0 && addButton("pass"), addButton("add_on")),
     ),
     panels,
+    !listing.stops.length && (await onlinePanel(page, listing)),
   ];
 }

@@ -15,6 +15,7 @@ pub mod lifecycle;
 pub mod live;
 pub mod members;
 pub mod moves;
+pub mod online;
 pub mod prices;
 pub mod products;
 pub mod promo_codes;
