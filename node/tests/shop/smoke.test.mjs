@@ -8,7 +8,7 @@ import { buy, check, checkOut, read, soon, source } from "./harness.mjs";
 
 /** The routes that serve a file or JSON or only redirect, and the sandbox, which `first-sale.test.mjs` opens. */
 const EXEMPT =
-  /\.(ics|js|json)$|\/(apple|google|export|payment|xml)$|\/preview\/\{token\}\/\{name\}$|^\/r\/|^\/sandbox\//;
+  /\.(ics|js|json)$|\/(apple|google|export|payment|xml)$|\/preview\/\{token\}\/\{name\}$|^\/[jr]\/|^\/sandbox\//;
 
 /** Returns the shop's GET routes below a language, as its source code declares them. */
 function pageRoutes() {

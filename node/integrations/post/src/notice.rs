@@ -196,6 +196,10 @@ pub struct Details {
     pub order_number: String,
     /// The shop's page for this recipient.
     pub link: String,
+    /// The shop's page that checks the recipient's tickets, and leads to their online event.
+    pub join_link: String,
+    /// The recipient does not go to an entrance.
+    pub is_only_online: bool,
     /// Sentences that follow the occasion's text in an email.
     pub remarks: Vec<String>,
     /// The entrance refuses the codes until the buyer's group is complete.

@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use crate::language::is_prefix;
-use crate::order_link::{GiftLink, OrderLink};
+use crate::order_link::{GiftLink, JoinLink, OrderLink};
 use crate::token::Keys;
 
 /// The order or ticket that the recipient of an email may open.
@@ -72,6 +72,13 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
         }
         _ => format!("/{language}/e/{event_id}"),
     })
+}
+
+/// Returns the path, without a language, on which the holder of these tickets joins an online event. Each ticket is its
+/// place, counted from 1, and its generation.
+pub fn join(secrets: &[Vec<u8>], event_id: u64, order_id: [u8; 16], tickets: &[(u32, u32)]) -> Option<String> {
+    let link = JoinLink::new(event_id, order_id, tickets.iter().copied())?;
+    Some(format!("/j/{}", seal(&Keys::new(secrets)?, JoinLink::PURPOSE, &link)?))
 }
 
 fn seal(keys: &Keys, purpose: &str, link: &impl Serialize) -> Option<String> {

@@ -9,6 +9,18 @@ use onsale_proto::channel::v1 as api;
 
 use crate::context::Context;
 
+/// Returns the venue's address, unless nobody goes there.
+pub(crate) fn address(event: &api::Event, attendance: api::Attendance) -> &str {
+    if attendance == api::Attendance::Online { "" } else { &event.address }
+}
+
+/// Returns how the holder of these tickets attends. Without tickets, that is how the event is attended.
+pub(crate) fn attendance_of(event: &api::Event, tickets: &[api::Ticket]) -> api::Attendance {
+    let all = tickets.iter().map(api::Ticket::attendance);
+    let common = all.reduce(|one, other| if one == other { one } else { api::Attendance::Mixed });
+    common.filter(|_| event.attendance() != api::Attendance::Online).unwrap_or(event.attendance())
+}
+
 impl Context {
     /// Formats minor units, such as `€1,136.60`.
     pub fn money(&self, minor: i64, currency: &str, decimals: u32) -> String {
@@ -70,11 +82,21 @@ impl Context {
     }
 
     pub(crate) fn venue_and_city(&self, event: &api::Event) -> String {
+        self.place(event, event.attendance())
+    }
+
+    /// Names the venue and its city, "Online", or both.
+    pub(crate) fn place(&self, event: &api::Event, attendance: api::Attendance) -> String {
         let city = event.listing.as_ref().map_or("", |listing| &listing.city);
         let mut parts = vec![self.name(event, &event.venue), self.name(event, city)];
         parts.retain(|part| !part.is_empty());
         parts.dedup();
-        parts.join(self.t("core.comma"))
+        let venue = parts.join(self.t("core.comma"));
+        match attendance {
+            api::Attendance::Unspecified => venue,
+            api::Attendance::Mixed if !venue.is_empty() => self.tf("online.mixed", &[("venue", &venue)]),
+            api::Attendance::Online | api::Attendance::Mixed => self.t("online.place").to_owned(),
+        }
     }
 
     pub fn title<'a>(&self, event: &'a api::Event) -> &'a str {

@@ -27,6 +27,16 @@ pub struct TicketLink {
     pub generation: u32,
 }
 
+/// A link that only leads to an online event, so that it can go into a calendar. It works while one of its tickets is
+/// valid and has not been given a new code.
+#[derive(Serialize, Deserialize)]
+pub struct JoinLink {
+    pub event_id: u64,
+    pub order_id: [u8; 16],
+    /// The place and the generation of each ticket.
+    pub tickets: Vec<(u32, u32)>,
+}
+
 /// Replaces the link stored for a gift's recipient, whose sealing secret may have been retired. It also decodes as a
 /// `TicketLink`.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -161,6 +171,28 @@ impl TicketLink {
     }
 }
 
+impl JoinLink {
+    pub(crate) const PURPOSE: &'static str = "join";
+    /// Keeps the link short.
+    const TICKETS_MAX: usize = 10;
+
+    /// Returns `None` without tickets.
+    pub fn new(event_id: u64, order_id: [u8; 16], tickets: impl IntoIterator<Item = (u32, u32)>) -> Option<JoinLink> {
+        let tickets = Vec::from_iter(tickets.into_iter().take(JoinLink::TICKETS_MAX));
+        (!tickets.is_empty()).then_some(JoinLink { event_id, order_id, tickets })
+    }
+
+    /// Returns the link for those of an order's tickets that can join now.
+    pub(crate) fn of_tickets(event_id: u64, order_id: &[u8], tickets: &[api::Ticket]) -> Option<JoinLink> {
+        let online = tickets.iter().filter(|it| it.online.is_some());
+        JoinLink::new(event_id, order_id.try_into().ok()?, online.map(|it| (ticket_position(it), it.generation)))
+    }
+
+    pub fn path(&self, cx: &Context) -> String {
+        format!("/j/{}", cx.seal(JoinLink::PURPOSE, self))
+    }
+}
+
 impl GiftLink {
     pub fn new(event_id: u64, order_id: &[u8], place: u32, stored_url: &str) -> GiftLink {
         GiftLink {
@@ -283,7 +315,7 @@ pub async fn tickets(
     };
     // An event with `giver_sees_codes` returns these for other partners' sake.
     for gift in tickets.iter_mut().filter(|ticket| is_whole_order && ticket.is_given) {
-        (gift.code, gift.rotating) = (String::new(), None);
+        (gift.code, gift.rotating, gift.online) = (String::new(), None, None);
         gift.typed_number.clear();
         gift.season_code.clear();
     }

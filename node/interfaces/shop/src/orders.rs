@@ -5,6 +5,7 @@ mod contact;
 mod disown;
 mod invoice;
 mod list;
+mod online;
 mod order;
 mod personal_data;
 mod qr;
@@ -42,6 +43,7 @@ pub fn routes(routes: &mut Routes) {
     routes.get_and_post("/t/{token}/gift", ticket::gift::page);
     routes.get("/t/{token}/apple", ticket::apple_pass);
     routes.get("/t/{token}/google", ticket::google_pass);
+    routes.get("/j/{token}", online::join);
 }
 
 /// Returns an event, or a stand-in: tickets must open even while the catalogue is unavailable.

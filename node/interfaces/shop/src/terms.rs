@@ -34,7 +34,9 @@ pub(crate) async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: B
 /// Tells a buyer whose payment is awaited how the event has changed. `until_ms` is from `full_refund_until_ms`.
 pub(crate) fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) -> Markup {
     let (title, zone) = (cx.title(event), &event.time_zone);
-    let facts = [cx.event_dates(event), cx.name(event, &event.venue).to_owned()];
+    let is_online = event.attendance() == api::Attendance::Online;
+    let venue = if is_online { cx.t("online.place") } else { cx.name(event, &event.venue) };
+    let facts = [cx.event_dates(event), venue.to_owned()];
     let now = Vec::from_iter(facts.into_iter().filter(|it| !it.is_empty())).join(" · ");
     let mut text = if event.previous_starts_at_ms > 0 && event.starts_at_ms > 0 {
         let previous = cx.date_time(event.previous_starts_at_ms, zone);

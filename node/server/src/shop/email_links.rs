@@ -25,6 +25,7 @@ pub(crate) fn own_shop(config: &ShopConfig) -> OwnShop {
         secrets: settings.secrets,
         is_enabled: config.enabled,
         renew,
+        join: email_link::join,
     }
 }
 

@@ -18,11 +18,25 @@ pub struct OwnShop {
     pub secrets: Vec<Vec<u8>>,
     pub is_enabled: bool,
     pub renew: Renew,
+    pub join: Join,
 }
 
 /// Returns the current form of a stored path, given the shop's secrets. If none of them decrypts the path's token, a
 /// new token is issued for the target, provided that one is given.
 type Renew = fn(&str, &[Vec<u8>], Option<LinkTarget>) -> Option<String>;
+
+/// Returns the path for joining an online event, given the shop's secrets, the event, the order and `Joiner::tickets`.
+type Join = fn(&[Vec<u8>], u64, [u8; 16], &[(u32, u32)]) -> Option<String>;
+
+/// The tickets with which the recipient of a message joins an online event.
+#[derive(Clone)]
+pub struct Joiner {
+    pub order_id: [u8; 16],
+    /// The place of each, counted from 1, and its generation.
+    pub tickets: Vec<(u32, u32)>,
+    /// Whether the built-in shop shows the order although it has not sold it.
+    pub is_sold_in_house: bool,
+}
 
 /// The order or ticket to which the link gives access.
 #[derive(Clone, Copy, Default)]
@@ -80,6 +94,35 @@ impl OwnShop {
         let own_url = Some(self.url.as_str()).filter(|it| !it.is_empty());
         let origin = current_origin(&stored[..end], own_url, &announced);
         (!origin.is_empty()).then(|| format!("{origin}/e/{}/tickets", event_id.0))
+    }
+
+    /// Returns the link that checks the tickets and then leads to their online event. Returns `None` unless a built-in
+    /// shop with a known address can read their order.
+    pub(crate) fn join_link(
+        &self,
+        router: &ClusterRouter,
+        stored: &str,
+        seller: PartnerId,
+        event_id: SaleId,
+        joiner: &Joiner,
+    ) -> Option<String> {
+        let map = router.map()?;
+        let partner = if joiner.is_sold_in_house { self.partner(&map)? } else { seller };
+        let announced = router.shops()?.of(partner, &map.sales.get(&event_id.0)?.organiser);
+        let end = stored.match_indices('/').nth(2).filter(|_| seller == partner).map_or(0, |(at, _)| at);
+        let own_url = self.url_for(&map, partner);
+        let origin = current_origin(&stored[..end], own_url, &announced);
+        let secrets: Vec<Vec<u8>> = if let Some((instance, _)) = announced.iter().find(|(it, _)| it.url == origin) {
+            instance.secrets.iter().map(|secret| secret.to_vec()).collect()
+        } else if own_url.is_none() || origin.is_empty() {
+            return None;
+        } else if self.secrets.is_empty() {
+            let master = router.master_file().open().ok()?;
+            vec![secret(&master).into()]
+        } else {
+            self.secrets.clone()
+        };
+        Some(format!("{origin}{}", (self.join)(&secrets, event_id.0, joiner.order_id, &joiner.tickets)?))
     }
 
     /// Returns the origin that now serves the buyers of a stored one.

@@ -214,7 +214,7 @@ impl Draft {
     }
 
     /// Renews the link in the decrypted contact, if it leads to Onsale's own shop. A reminder to renew a membership
-    /// leads to the page that sells it.
+    /// leads to the page that sells it. Tickets for an online event also get their link for joining.
     pub fn renew_link(&mut self, shop: Option<&OwnShop>, router: &ClusterRouter, event_id: SaleId) {
         if let (Some(shop), &Subject::Notice(_, _, partner, target)) = (shop, &self.subject) {
             let target = LinkTarget { event_id, ..target };
@@ -224,6 +224,11 @@ impl Draft {
             if let Some(link) = to_renew.or_else(|| shop.link(router, stored, partner, target)) {
                 self.to.order_url = link;
             }
+        }
+        if let (Some(shop), Subject::Notice(facts, _, partner, _)) = (shop, &mut self.subject)
+            && let Some(joiner) = &facts.online.joiner
+        {
+            facts.online.link = shop.join_link(router, &self.to.order_url, *partner, event_id, joiner);
         }
     }
 

@@ -5,6 +5,7 @@ mod contract;
 pub(crate) mod facts;
 mod membership;
 mod money;
+mod online;
 mod season;
 mod slow_payment;
 mod ticket_pages;
@@ -68,14 +69,15 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     let (performance, purchase) = (&context.performance, facts.purchase.as_ref());
     let about = writer.kind();
     let (about, refunds) = writer.acknowledgement(&about).unwrap_or_else(|| writer.with_cancelled_sections(about));
+    let (venue, address) = writer.place();
     let mut details = Details {
         languages: languages.clone(),
         organiser: writer.organiser(),
         dates: writer.dates(),
         short_date: writer.short_date(),
         time_zone: writer.zone_name().unwrap_or_default().to_owned(),
-        venue: performance.translate(&performance.venue, tag).to_owned(),
-        address: performance.address_or_city(tag).to_owned(),
+        venue,
+        address,
         order_number: writer.order_number(),
         link: to.order_url.clone(),
         remarks: [refunds, writer.greeting(to), writer.remarks(&about)].concat(),
@@ -83,6 +85,7 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         change: writer.change(),
         ..Details::default()
     };
+    writer.add_online(&mut details);
     if facts.occasion.is_purchase() {
         (details.price, details.refund_terms) = (writer.price(), writer.refund_terms());
         writer.add_contract(&mut details);
@@ -318,7 +321,7 @@ impl Writer<'_> {
         let conditional = [
             ("remark.new_seats", has_new_seats),
             ("remark.test_mode", self.context.test_mode),
-            ("remark.rotating_only", has_codes && facts.is_rotating_only),
+            ("remark.rotating_only", has_codes && facts.is_rotating_only && !facts.online.is_only_online),
             ("remark.group_waiting", has_codes && facts.group == Some(GroupStage::Waiting)),
             ("remark.group_failed", facts.group == Some(GroupStage::LetGo)),
             ("remark.not_shown", has_hidden),

@@ -1,4 +1,5 @@
 //! Writes the calendar file of an email (RFC 5545). Calendars are often shared, so it has no code and no link to the order.
+//! The link for joining an online event opens nothing else.
 
 pub(super) use onsale_units::calendar::CONTENT_TYPE;
 use onsale_units::visit::Visit;
@@ -32,6 +33,8 @@ pub(super) fn file(notice: &Notice) -> String {
         is_cancelled: notice.about == NoticeKind::Cancelled,
         title: &notice.event,
         location: &notice.phrases().list(&[&details.venue, &details.address]),
+        description: &details.join_link,
+        url: &details.join_link,
         ..Default::default()
     };
     file.file().unwrap_or_default()

@@ -116,7 +116,9 @@ fn order(notice: &Notice, wording: &Wording) -> Markup {
     };
     html! {
         (section(event(notice)))
-        @if let Some((label, address)) = &wording.link { (section(button(label, address, details.organiser.brand))) }
+        @for (label, address) in wording.link.iter().chain(&wording.join_link) {
+            (section(button(label, address, details.organiser.brand)))
+        }
         (section(lines(&details.organiser.message)))
         @for (number, shown) in (1..).zip(notice.shown_tickets()) { (section(ticket(notice, number, shown))) }
         (section(div(MUTED, &wording.instructions)))

@@ -51,6 +51,7 @@ pub(super) fn order(notice: &Notice, wording: &Wording) -> String {
         block(bank_details(notice)),
         block(event.chain([&details.venue, &details.address])),
         block(wording.link.iter().flat_map(|(label, url)| [label, url])),
+        block(wording.join_link.iter().flat_map(|(label, url)| [label, url])),
         paragraphs(&organiser.message),
     ];
     for (number, ticket) in (1..).zip(notice.shown_tickets()) {

@@ -17,6 +17,8 @@ pub struct Wording {
     pub more: String,
     /// The label and the address of the shop's link.
     pub link: Option<(String, String)>,
+    /// The same for joining an online event.
+    pub join_link: Option<(String, String)>,
     /// How to use the tickets.
     pub instructions: String,
     /// The order's number and ID, and the time zone.
@@ -71,6 +73,8 @@ impl Wording {
             text: single_line(&text(notice, occasion)),
             more: single_line(&language.paragraph(&more)),
             link: is_web_address(&details.link).then(|| (language.text(button).to_owned(), details.link.clone())),
+            join_link: is_web_address(&details.join_link)
+                .then(|| (language.text("online.join").to_owned(), details.join_link.clone())),
             instructions: instructions(notice),
             small_print: small_print(notice),
         }
@@ -211,7 +215,7 @@ fn instructions(notice: &Notice) -> String {
         0 => String::new(),
         count => language.fill("ticket.more", &[("count", &count.to_string())]),
     };
-    if notice.details.is_group_waiting {
+    if notice.details.is_group_waiting || notice.details.is_only_online {
         return more;
     }
     let attached = if is_gift_card(notice) { "gift_card.attached" } else { "ticket.attached" };

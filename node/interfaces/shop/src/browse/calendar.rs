@@ -3,22 +3,24 @@
 use onsale_units::calendar::{self, Calendar};
 use onsale_units::visit::Visit;
 
-use crate::order_link::Order;
+use crate::format::attendance_of;
+use crate::order_link::{JoinLink, Order};
 use crate::prelude::*;
 use crate::{offer, timetable};
 
 pub async fn event(cx: Context) -> Reply {
     let sale = offer::from_path(&cx).await?;
-    event_calendar(&cx, sale.event.event_id, &[]).await
+    event_calendar(&cx, sale.event.event_id, &[], None).await
 }
 
 pub async fn order(cx: Context) -> Reply {
     let order = Order::open(&cx).await?;
-    event_calendar(&cx, order.link.event_id, &order.tickets).await
+    let join = JoinLink::of_tickets(order.link.event_id, &order.link.order_id, &order.tickets);
+    event_calendar(&cx, order.link.event_id, &order.tickets, join).await
 }
 
 /// Returns the same calendar entries as an email about these tickets.
-async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) -> Reply {
+async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket], join: Option<JoinLink>) -> Reply {
     let request = api::GetOfferRequest {
         event_id,
         with_calendar_id: true,
@@ -37,11 +39,21 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
     };
     let mut visits = timetable::visits(event, &timetable::ticket_times(tickets));
     timetable::extend_to_arrivals(&mut visits, tickets);
+    let location = if attendance_of(event, tickets) == api::Attendance::Online {
+        cx.t("online.place").to_owned()
+    } else {
+        cx.language().locale().list(&[cx.name(event, &event.venue), address])
+    };
+    let join_url = join.map(|it| cx.absolute_url(it.path(cx))).unwrap_or_default();
+    // Some calendars do not show an entry's URL.
+    let description = [join_url.as_str(), cx.description(event)].into_iter().filter(|it| !it.is_empty());
+    let description = Vec::from_iter(description).join("\n\n");
     let calendar = Calendar {
         entries: calendar::entries(&id, &visits),
         title: cx.title(event),
-        location: &cx.language().locale().list(&[cx.name(event, &event.venue), address]),
-        description: cx.description(event),
+        location: &location,
+        description: &description,
+        url: &join_url,
         ..Calendar::default()
     };
     download(cx, event, "event", calendar)
@@ -67,11 +79,12 @@ fn fallback_id(cx: &Context, name: &str, event_id: u64) -> String {
 
 fn download(cx: &Context, event: &api::Event, name: &str, calendar: Calendar<'_>) -> Reply {
     let id = event.event_id;
+    let page = cx.absolute_url(format!("/e/{id}"));
     let calendar = Calendar {
         revision: calendar::revision(event.reschedulings, event.cancelled),
         written_at_ms: now_ms() as i64,
         is_cancelled: event.cancelled,
-        url: &cx.absolute_url(format!("/e/{id}")),
+        url: if calendar.url.is_empty() { &page } else { calendar.url },
         ..calendar
     };
     let file = calendar.file().ok_or(Error::NotFound)?;

@@ -126,6 +126,8 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
     let event = &sale.event;
     let kind = event.listing.as_ref().map_or("", |listing| &listing.kind);
     let place = cx.venue_and_city(event);
+    let address = crate::format::address(event, event.attendance());
+    let symbol = if event.attendance() == api::Attendance::Online { "globe" } else { "pin" };
     html! {
         header.hero {
             (media::cover(cx, event, "eager"))
@@ -142,8 +144,8 @@ fn hero(cx: &Context, sale: &Sale, action: Option<(&str, &str)>, has_dates: bool
                             @if has_dates { a.more-dates href="#dates" { (cx.t("browse.event.dates")) } }
                         } }
                     }
-                    @if !place.is_empty() || !event.address.is_empty() {
-                        li { (ui::icon("pin")) span { (place) small.detail { (event.address) } } }
+                    @if !place.is_empty() || !address.is_empty() {
+                        li { (ui::icon(symbol)) span { (place) small.detail { (address) } } }
                     }
                     @if !event.stops.is_empty() {
                         li { (ui::icon("train")) span {

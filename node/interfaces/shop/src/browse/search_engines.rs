@@ -65,6 +65,18 @@ fn structured_data(cx: &Context, event: &api::Event, organiser: &api::GetProfile
             "validFrom": time(event.sale_opens_at_ms as i64),
         })
     });
+    let place = json!({
+        "@type": "Place",
+        "name": cx.name(event, &event.venue),
+        "address": { "@type": "PostalAddress", "streetAddress": event.address, "addressLocality": cx.name(event, city) },
+    });
+    // The public page stands in for the link, which is only for ticket holders.
+    let online = json!({ "@type": "VirtualLocation", "url": url });
+    let (mode, location) = match event.attendance() {
+        api::Attendance::Unspecified => (None, place),
+        api::Attendance::Online => (Some("https://schema.org/OnlineEventAttendanceMode"), online),
+        api::Attendance::Mixed => (Some("https://schema.org/MixedEventAttendanceMode"), json!([place, online])),
+    };
     let mut data = json!({
         "@context": "https://schema.org",
         "@type": "Event",
@@ -76,11 +88,8 @@ fn structured_data(cx: &Context, event: &api::Event, organiser: &api::GetProfile
         "endDate": time(event.ends_at_ms),
         "previousStartDate": previous_start,
         "eventStatus": format!("https://schema.org/{status}"),
-        "location": {
-            "@type": "Place",
-            "name": cx.name(event, &event.venue),
-            "address": { "@type": "PostalAddress", "streetAddress": event.address, "addressLocality": cx.name(event, city) },
-        },
+        "eventAttendanceMode": mode,
+        "location": location,
         "organizer": { "@type": "Organization", "name": organiser.name, "url": organiser.website },
         "offers": offers,
     });
@@ -93,7 +102,10 @@ fn prune(value: &mut Value) -> bool {
     match value {
         Value::Null => false,
         Value::String(text) => !text.is_empty(),
-        Value::Array(items) => !items.is_empty(),
+        Value::Array(items) => {
+            items.retain_mut(prune);
+            !items.is_empty()
+        }
         Value::Object(properties) => {
             properties.retain(|_, value| prune(value));
             properties.keys().any(|key| key != "@type")

@@ -337,6 +337,7 @@ impl View<'_> {
             ticket_card::static_code(cx, ticket)
         };
         let buttons = html! {
+            (super::online::button(cx, order.link.event_id, &order.link.order_id, ticket))
             a.button.primary.wide href=(own_page) { (ui::icon("ticket")) (cx.t("orders.ticket.open")) }
             (ticket_card::wallet_buttons(cx, &order.details, &own_page))
             (self.gift(ticket))

@@ -61,7 +61,7 @@ async fn find(cx: &Context, link: TicketLink, with_actions: bool) -> Result<Opti
                 let gift = actions.and_then(|it| it.gift.clone()).filter(|_| gift_place.is_some() || ticket.is_given);
                 let mut found = Lookup { order_id, details, ticket, gift };
                 if found.is_invitation() {
-                    (found.ticket.code, found.ticket.rotating) = (String::new(), None);
+                    (found.ticket.code, found.ticket.rotating, found.ticket.online) = (String::new(), None, None);
                     found.ticket.season_code.clear();
                     return Ok(Some(found));
                 }
@@ -85,8 +85,9 @@ pub async fn page(cx: Context) -> Reply {
     if found.is_invitation() {
         return cx.redirect(format!("/t/{}/gift", cx.param("token")));
     }
-    let Lookup { details, ticket, gift, .. } = found;
+    let Lookup { order_id, details, ticket, gift } = found;
     let buttons = html! {
+        (super::online::button(&cx, link.event_id, &order_id, &ticket))
         (ticket_card::wallet_buttons(&cx, &details, cx.path()))
         button.button.small.js-only type="button" data-copy={ (cx.origin()) (cx.path()) } data-done=(cx.t("orders.copied")) {
             (ui::icon("share")) (cx.t("orders.ticket.copy"))

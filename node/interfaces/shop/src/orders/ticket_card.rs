@@ -1,6 +1,7 @@
 //! Renders one ticket, for the screen and for print.
 
 use super::qr;
+use crate::format::{address, attendance_of};
 use crate::order_link::ticket_title;
 use crate::prelude::*;
 use crate::timetable::{self, at_ticket_time};
@@ -29,6 +30,7 @@ pub fn card(
             bounds.map(|ms| cx.date_time(ms, zone)).join(" – ")
         }
     });
+    let attendance = attendance_of(event, std::slice::from_ref(ticket));
     let arrival = ticket.arrival.as_ref().map(|it| cx.date_time(it.at_ms, timetable::zone(event, it)));
     let facts = [
         (cx.t("orders.ticket.arrival"), arrival.unwrap_or_default()),
@@ -44,7 +46,7 @@ pub fn card(
             header {
                 p { b { (cx.title(event)) } }
                 h2 { (ticket_title(cx, event, ticket)) }
-                p { (when) br; (cx.venue_and_city(event)) span.print-only { br; (event.address) } }
+                p { (when) br; (cx.place(event, attendance)) span.print-only { br; (address(event, attendance)) } }
             }
             (code)
             footer {

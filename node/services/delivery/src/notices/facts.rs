@@ -26,6 +26,7 @@ use onsale_engine::privacy::Decryptor;
 use onsale_post::IssueReason;
 use onsale_units::visit::TicketTimes;
 
+use super::online::OnlineFacts;
 use super::slow_payment::SlowPayment;
 
 #[derive(Clone, Default)]
@@ -54,6 +55,7 @@ pub struct Facts {
     /// Whether a refund or a cancellation is due to cancelled sections, while the event goes ahead.
     pub is_section_cancelled: bool,
     pub season: SeasonFacts,
+    pub online: OnlineFacts,
     /// The code and value of each ticket that is a gift card.
     pub gift_cards: BTreeMap<TicketNumber, (String, i64)>,
     /// The currency of those values, because a card's recipient has no `Bill`.
@@ -350,6 +352,10 @@ impl Facts {
         let sections = facts.tickets.iter().map(|it| it.ticket.place.section);
         let sections = sections.chain(facts.own_starts_ms.iter().map(|(section, _)| *section));
         facts.departures = sections.filter_map(|section| Some((section, sale.departure(section)?))).collect();
+        facts.online = OnlineFacts::read(sale, facts.tickets.iter().map(|it| it.ticket));
+        if !facts.occasion.has_codes() {
+            facts.online.joiner = None;
+        }
         Some(facts)
     }
 

@@ -580,3 +580,20 @@ fn confirmation_carries_the_terms_that_its_buyer_accepted() {
         assert!(text.contains(clause) && !text.contains("withdraw"), "{text}");
     }
 }
+
+#[test]
+fn online_ticket_has_a_link_for_joining_instead_of_the_venue() {
+    const LINK: &str = "https://shop.example/j/a1";
+    let mut facts = facts(Occasion::Confirmation, 1);
+    facts.online.is_only_online = true;
+    facts.online.joiner =
+        Some(crate::links::Joiner { order_id: [1; 16], tickets: vec![(1, 0)], is_sold_in_house: false });
+    assert!(email_as(Format::Text, &facts).text.contains("where you bought it"));
+    facts.online.link = Some(LINK.into());
+    let email = email_as(Format::Email, &facts);
+    for text in [email.text.as_str(), email.html.as_str(), calendar(&email)] {
+        assert!(text.contains(LINK) && text.contains("Online"), "{text}");
+        assert!(!text.contains("Playhouse") && !text.contains("at the entrance"), "{text}");
+    }
+    assert!(!calendar(&email).contains("/o/"));
+}

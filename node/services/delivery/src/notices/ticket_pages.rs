@@ -99,6 +99,7 @@ impl Writer<'_> {
             Some(_) => language.text("ticket.season").to_owned(),
             None => self.dates().into_iter().next().unwrap_or_default(),
         };
+        let (venue, address) = self.place();
         let pages = self.facts.tickets.iter().enumerate().map(|(index, item)| {
             // The body may have added a ticket's own date to its details.
             let ticket = in_body.get(index).filter(|_| item.terms.own_start_ms.is_none());
@@ -111,8 +112,8 @@ impl Writer<'_> {
             pdf::Ticket {
                 title: season.unwrap_or(performance.title(self.tag)).to_owned(),
                 when: self.ticket_date(item).filter(|_| season.is_none()).unwrap_or_else(|| first_date.clone()),
-                venue: performance.translate(&performance.venue, self.tag).to_owned(),
-                address: performance.address_or_city(self.tag).to_owned(),
+                venue: venue.clone(),
+                address: address.clone(),
                 seat: ticket.place,
                 details,
                 code: ticket.code,
