@@ -24,7 +24,6 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (1, ask_question),
     (2, record_holder),
     (1, exclude_partner),
-    (1, change_online_access),
     (1, add_buyer_email),
     (2, change_phase),
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
@@ -40,7 +39,7 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
         0 => d.send(Command::SetRules(Box::new(fixture::rules(d.event)))),
         1 => d.send(Command::SetPrices(fixture::prices(d.below(3)))),
         2 => d.send(Service::SetPolicy { policy: fixture::policy_of(d.event, d.pick([80, 100, 100])?) }),
-        3 => d.send(Command::SetNote { note: "Doors open at seven." }),
+        3 => change_online_access(d).or_else(|| d.send(Command::SetNote { note: "Doors open at seven." })),
         4 => d.send(Command::SetTicketSecret { secret: [5; 32] }),
         5 => d.send(Service::AddCodes { target, codes: [("extra".into(), "EXTRA".into())].into() }),
         6 => d.send(Service::RemoveCodes { target, keys: None }),
@@ -63,15 +62,20 @@ fn exclude_partner(d: &Draw<'_>) -> Option<()> {
     d.send(Service::SetSellers { sellers: Default::default() })
 }
 
-/// Leaves the gates open, because the other generators need their scans.
+/// Acts only after an odd number of orders, which also chooses the change: a draw would shift all pinned seeds. It
+/// leaves the gates open, because the other generators need their scans.
 fn change_online_access(d: &Draw<'_>) -> Option<()> {
+    let turn = d.sale.orders_placed() % 6;
+    if turn.is_multiple_of(2) {
+        return None;
+    }
     let change = OnlineChange {
         url: Some(format!("https://stream.example/{}", d.now_ms)),
-        sections: d.one_in(2).then(|| [0].into()),
+        sections: (turn == 3).then(|| [0].into()),
         admits_at_venue: Some(true),
         ..OnlineChange::default()
     };
-    d.send(Service::SetOnlineAccess { change: (!d.one_in(4)).then(|| Box::new(change)) })
+    d.send(Service::SetOnlineAccess { change: (turn != 5).then(|| Box::new(change)) })
 }
 
 fn add_buyer_email(d: &Draw<'_>) -> Option<()> {
