@@ -43,7 +43,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         checkout_terms: _,
         // Revisions are undone, and reinstated with the orders. Closed and cancelled sections stay off sale.
         plan,
-        // Kept, so that a link that was replaced does not return. Undone if its sections may be of a later plan.
+        // Kept, so that a link that was replaced does not return. Its sections are undone with a later plan.
         online,
         // Undone with their payments.
         exchange_requests: _,
@@ -84,8 +84,12 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     if let Some(later) = &last.gift_cards {
         Arc::make_mut(gift_cards.get_or_insert_default()).keep_later(later);
     }
-    if plan.revisions == last.plan.revisions {
+    if plan.revisions == last.plan.revisions || last.online.is_none() {
         online.clone_from(&last.online);
+    } else if let (Some(own), Some(later)) = (online.as_mut(), &last.online) {
+        let own = Arc::make_mut(own);
+        own.url.clone_from(&later.url);
+        own.note.clone_from(&later.note);
     }
     undone.record_if_changed("online link", *online != last.online);
     let has_new_period = renewals.offers.period != last.renewals.offers.period;

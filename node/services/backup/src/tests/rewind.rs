@@ -121,6 +121,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
 #[tokio::test]
 async fn later_plan_is_undone_and_comes_back_with_its_orders() {
     use onsale_domain::administration::plan::PlanRevision;
+    use onsale_domain::event::online::OnlineChange;
     use onsale_domain::event::sections::SectionStatus;
     let revise = |sale: &mut Sale, layout: u8| {
         let mut revision =
@@ -133,7 +134,12 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
         let outcome = apply(sale, PartnerId(0), Service::RevisePlan { revision }.into());
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     };
+    let link = |url: &str, section: u16| {
+        let change = OnlineChange { url: Some(url.into()), sections: Some([section].into()), ..Default::default() };
+        Service::SetOnlineAccess { change: Some(Box::new(change)) }
+    };
     let mut case = Scenario::new().await;
+    case.send(BEFORE, link("https://leaked.example", 0).into());
     case.edit(LATER, |sale| {
         revise(sale, 1);
         for (_, body) in purchase(COMPLETE_MS, 9) {
@@ -147,12 +153,15 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
     });
     let close = Service::SetSectionStatus { sections: vec![0], status: SectionStatus::Closed, keeps_passes: false };
     case.send(LATER, close.into());
+    case.send(LATER, link("https://new.example", 1).into());
     let Scenario(mut state) = case;
     let report = prepare(&mut state).unwrap();
     let [mut restored, last] = [&state.groups, &state.later_groups].map(|it| unpack(&it[&1].sales[0]).unwrap());
     assert_eq!(restored.plan_version(), 0);
     assert_eq!(restored.phase(), Phase::Paused);
     assert_eq!(restored.section_status(0), SectionStatus::Closed);
+    let online = restored.online_access().unwrap();
+    assert_eq!((online.url.as_str(), online.sections.first()), ("https://new.example", Some(&0)));
 
     let recording = crate::reapply::Recording::decode(&report.recordings[0].recording).unwrap();
     let merge = |sale: &Sale| recording.merge(&sale.export(), &Default::default(), 0);
