@@ -176,7 +176,7 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
 
 pub(crate) async fn robots(cx: Context) -> Reply {
     // Carts, orders, tickets and queues are personal. Searches and an event's subpages are not worth indexing.
-    let disallowed = ["c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/"];
+    let disallowed = ["c/", "o/", "t/", "j/", "q/", "w/", "basket", "orders", "search?", "e/*/"];
     let rules = disallowed.map(|path| format!("Disallow: /*/{path}\n")).concat();
     let text = format!("User-agent: *\n{rules}Sitemap: {}/sitemap.xml\n", cx.origin());
     Ok(Response::new("text/plain; charset=utf-8", text))

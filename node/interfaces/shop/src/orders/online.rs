@@ -7,7 +7,7 @@ use crate::prelude::*;
 pub async fn join(cx: Context) -> Reply {
     let link: JoinLink = cx.unseal(JoinLink::PURPOSE, cx.param("token"))?;
     let found = find(&cx, &link).await?;
-    if let Some(online) = found.as_ref().filter(|it| !it.url.is_empty()) {
+    if let Some(online) = found.as_ref().filter(|it| it.url.starts_with("https://")) {
         return Ok(Response::redirect(&online.url));
     }
     let event = event(&cx, link.event_id).await;
