@@ -5,7 +5,7 @@ use onsale_proto::channel::v1 as pb;
 use serde_json::json;
 
 use crate::admin::gift_cards::add_seller;
-use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold, id_text};
+use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold, id, id_text};
 
 const URL: &str = "https://stream.example/hidden-room";
 
@@ -44,6 +44,31 @@ fn link_is_only_on_valid_tickets() {
     for public in [path.as_str(), status.as_str(), order.as_str(), "/v1/catalogue", "/v1/audit"] {
         assert!(!node.get(public).to_string().contains("hidden-"), "{public}");
     }
+
+    node.put(&format!("{path}/policy"), "transfer = 'free'");
+    let [given, offered] = [(); 2].map(|()| node.order(best_hold(event_id, 1)));
+    let gift = pb::GiveTicketRequest {
+        event_id,
+        idempotency_key: id(),
+        order_id: given.clone(),
+        place: 1,
+        ..Default::default()
+    };
+    node.shop_send("give_ticket", gift).unwrap();
+    let offer = pb::OfferTicketRequest {
+        event_id,
+        idempotency_key: id(),
+        order_id: offered.clone(),
+        place: 1,
+        price: Some(1),
+        ..Default::default()
+    };
+    node.shop_send("offer_ticket", offer).unwrap();
+    assert_eq!([&given, &offered].map(|it| online(node, event_id, it)), [None, None]);
+    // The recipient's page asks for the place. The giver's link for joining names the earlier generation.
+    let request = pb::GetTicketsRequest { event_id, order_id: given, places: vec![1], draw: false };
+    let received: pb::GetTicketsResponse = node.shop_rpc("get_tickets", request).unwrap();
+    assert_eq!((received.tickets[0].generation, received.tickets[0].online.is_some()), (1, true));
 
     node.post(&format!("{order}/refund"), r#"{"reason": "ill"}"#);
     assert_eq!(online(node, event_id, &order_id), None);

@@ -2,7 +2,7 @@
 
 use onsale_core::check_in::Reason;
 use onsale_core::ids::OrderId;
-use onsale_core::orders::{Dispute, DisputeStage};
+use onsale_core::orders::{Deal, Dispute, DisputeStage};
 use onsale_core::rejection::Rejection;
 use onsale_core::rules::SaleRules;
 use onsale_domain::Sale;
@@ -55,6 +55,19 @@ fn link_is_only_for_valid_tickets_of_its_sections() {
     assert_eq!(link(&shop.sale, order), None);
     shop.run(Service::SetOnlineAccess { change: None });
     assert_eq!(shop.sale.attendance(), Attendance::InPerson);
+}
+
+#[test]
+fn link_follows_a_resale_once_it_is_paid() {
+    let mut shop = Shop::new("transfer = 'free'");
+    shop.run(link_for(&[]));
+    let sold = shop.buy(1, "");
+    let ticket = shop.sale.tickets(sold).unwrap()[0].number;
+    shop.run(Service::OfferTicket { order: sold, place: 0, price: Some(5_000) });
+    let bought = shop.deal(Deal::Resale { ticket, price: 5_000 }, 0).unwrap();
+    assert_eq!([sold, bought].map(|it| link(&shop.sale, it)), [None, None]);
+    shop.pay(bought);
+    assert_eq!([sold, bought].map(|it| link(&shop.sale, it)), [None, Some(URL)]);
 }
 
 #[test]
