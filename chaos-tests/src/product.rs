@@ -11,6 +11,7 @@
 
 pub(crate) mod bank;
 mod customers;
+mod donations;
 pub(crate) mod draw;
 pub(crate) mod fixture;
 pub mod generators;

@@ -13,15 +13,24 @@ pub enum SaleKind {
     Event,
     Membership,
     GiftCards,
+    Donations,
 }
 
-stored!(SaleKind: 1 Event, 2 Membership, 3 GiftCards);
+stored!(SaleKind: 1 Event, 2 Membership, 3 GiftCards, 4 Donations);
 
 impl SaleKind {
     pub fn is_event(self) -> bool {
         match self {
             SaleKind::Event => true,
-            SaleKind::Membership | SaleKind::GiftCards => false,
+            SaleKind::Membership | SaleKind::GiftCards | SaleKind::Donations => false,
+        }
+    }
+
+    /// Returns whether the basket and the counter offer it beside an event's tickets.
+    pub fn is_extra(self) -> bool {
+        match self {
+            SaleKind::Donations => true,
+            SaleKind::Event | SaleKind::Membership | SaleKind::GiftCards => false,
         }
     }
 
@@ -31,6 +40,7 @@ impl SaleKind {
             SaleKind::Event => ProductKind::Admission,
             SaleKind::Membership => ProductKind::Membership,
             SaleKind::GiftCards => ProductKind::GiftCard,
+            SaleKind::Donations => ProductKind::Donation,
         }
     }
 }
@@ -48,6 +58,7 @@ pub enum ProductKind {
     Trip,
     Membership,
     GiftCard,
+    Donation,
 }
 
 /// Times are Unix milliseconds.

@@ -199,6 +199,12 @@ impl Command<'_> {
     pub fn level(&self) -> u32 {
         match self {
             Command::SetPrices(prices) => prices.list.level(),
+            Command::PlaceHold(PlaceHold { options: Some(options), .. })
+            | Command::ChangeHold(ChangeHold { options: Some(options), .. })
+                if !options.amounts.is_empty() =>
+            {
+                Feature::ChosenAmounts.level()
+            }
             Command::PlaceHold(hold) if hold.options.is_some() => Feature::PurchaseOptions.level(),
             Command::ConfirmHold { payment, .. } if payment.is_long() => Feature::PurchaseOptions.level(),
             Command::Service(service) => service.level(),

@@ -5,6 +5,7 @@ mod availability;
 pub mod clock_offsets;
 mod close_sale;
 pub mod directory;
+pub mod donations;
 pub(crate) mod on_sale;
 pub mod online;
 mod open_sale;

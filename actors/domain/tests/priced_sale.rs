@@ -79,6 +79,7 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
         from_ms: 0,
         until_ms: 0,
         audience: Audience::default(),
+        pay_up_to: None,
     };
     let (rules, limits) = rules.into_iter().unzip();
     List {
@@ -196,6 +197,29 @@ fn no_options() -> PurchaseOptions {
 fn types(counts: &[(&str, u16)]) -> PurchaseOptions {
     let choice = |(kind, count): &(&str, u16)| TicketChoice { kind: ShortString::new(kind).unwrap(), count: *count };
     PurchaseOptions { tickets: counts.iter().map(choice).collect(), ..PurchaseOptions::default() }
+}
+
+#[test]
+fn buyer_chooses_a_price_between_the_list_price_and_the_maximum() {
+    let mut event = TestEvent::new();
+    let mut open = list(vec![]);
+    open.types[0].pay_up_to = Some(10_000);
+    event.set_prices(open).unwrap();
+    let paying =
+        |amounts: &[Option<i64>]| PurchaseOptions { amounts: amounts.to_vec(), ..types(&[("child", 1), ("adult", 2)]) };
+    for (amounts, most) in [
+        ([None, Some(5_999)], 10_000),
+        ([None, Some(10_001)], 10_000),
+        ([None, Some(-1)], 10_000),
+        ([Some(3_001), None], 3_000),
+    ] {
+        assert_eq!(event.hold(1, &[0, 1, 2], &paying(&amounts)), Err(Rejection::AmountNotAllowed { most }));
+    }
+    let price = event.hold(1, &[0, 1, 2], &paying(&[None, Some(7_550)])).unwrap();
+    assert_eq!((price.list_prices(), price.total), (vec![3_000, 7_550, 7_550], 18_700));
+    event.set_prices(list(vec![])).unwrap();
+    event.confirm(1);
+    assert_eq!(event.sale.price_of_order(OrderId(1)).unwrap().price.total, 18_700);
 }
 
 #[test]

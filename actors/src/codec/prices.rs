@@ -126,7 +126,7 @@ fn buyers_from_proto(buyers: Option<&log::Buyers>) -> Option<Audience> {
 }
 
 fn type_to_proto(kind: &TicketType) -> log::TicketType {
-    let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience: buyers } = kind;
+    let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience: buyers, pay_up_to } = kind;
     let name = |(language, name): &(String, String)| log::LocalName { language: language.clone(), name: name.clone() };
     log::TicketType {
         id: id.clone(),
@@ -136,11 +136,12 @@ fn type_to_proto(kind: &TicketType) -> log::TicketType {
         from_ms: *from_ms,
         until_ms: *until_ms,
         buyers: buyers_to_proto(buyers),
+        pay_up_to: *pay_up_to,
     }
 }
 
 fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
-    let log::TicketType { id, names, tax, most, from_ms, until_ms, buyers } = stored;
+    let log::TicketType { id, names, tax, most, from_ms, until_ms, buyers, pay_up_to } = stored;
     let name = |name: &log::LocalName| (name.language.clone(), name.name.clone());
     Some(TicketType {
         id: id.clone(),
@@ -150,6 +151,7 @@ fn type_from_proto(stored: &log::TicketType) -> Option<TicketType> {
         from_ms: *from_ms,
         until_ms: *until_ms,
         audience: buyers_from_proto(buyers.as_ref())?,
+        pay_up_to: *pay_up_to,
     })
 }
 

@@ -97,6 +97,7 @@ pub const BODIES: &[&str] = &[
     "LockRollout",
     "BindAccounts",
     "CodeQuery",
+    "DonationTerms",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -286,6 +287,7 @@ pub fn run(data: &[u8]) {
         79 => check(read::<requests::LockRollout>(&body), |_| Ok(())),
         81 => check(read::<requests::BindAccounts>(&body), |_| Ok(())),
         82 => check(read::<requests::CodeQuery>(&body), |query| query.rows().map(drop)),
+        83 => check(read::<onsale_api::donations::DonationTerms>(&body), |terms| terms.into_stored().map(drop)),
         _ => check_text(&body),
     }
 }

@@ -257,7 +257,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         tell_price: true,
         ..Default::default()
     };
-    place.lines[2].tickets = vec![pb::TicketCount { ticket_type: "child".into(), count: 9 }];
+    place.lines[2].tickets = vec![pb::TicketCount { ticket_type: "child".into(), count: 9, amount: None }];
     let extend =
         pb::ExtendHoldRequest { event_id: 1, idempotency_key: id(1), hold_id: id(2), ttl_s: 60, ..Default::default() };
     let release = pb::ReleaseHoldRequest { event_id: 1, idempotency_key: id(1), hold_id: id(2), ..Default::default() };

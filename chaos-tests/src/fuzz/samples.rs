@@ -105,6 +105,7 @@ fn hold_with_options() -> Command<'static> {
         PurchaseOptions {
             trip: None,
             tickets: vec![choice("adult", 2), choice("", 1)],
+            amounts: Vec::new(),
             codes: vec![word("FRIENDS")],
             member: word("gold"),
             total_max: Some(9_000),

@@ -70,6 +70,8 @@ fn simulate(seed: u64) -> Result<Report, String> {
             sim.upgrade(seed);
             if seed % 8 == 5 {
                 sim.run_now(super::gift_cards::start_selling);
+            } else if seed % 16 == 9 {
+                sim.run_now(super::donations::start_accepting);
             }
         }
         sim.step()?;

@@ -77,7 +77,7 @@ impl Example {
         ticket_type: &str,
         hold: pb::PlaceHoldRequest,
     ) -> anyhow::Result<pb::BuyTicketsResponse> {
-        let tickets = vec![pb::TicketCount { ticket_type: ticket_type.into(), count: 1 }];
+        let tickets = vec![pb::TicketCount { ticket_type: ticket_type.into(), count: 1, amount: None }];
         let hold = pb::PlaceHoldRequest {
             event_id: self.event_id,
             idempotency_key: self.shop.next_key(),

@@ -22,7 +22,7 @@ pub(super) async fn quote(event: u64, key: &str, codes: Vec<String>) -> Option<(
         event_id: event,
         lines: vec![QuoteLine {
             category: 0,
-            tickets: Some(TicketCount { ticket_type: String::new(), count: 1 }),
+            tickets: Some(TicketCount { ticket_type: String::new(), count: 1, amount: None }),
             section: None,
         }],
         codes,

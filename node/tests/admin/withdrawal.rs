@@ -38,7 +38,7 @@ fn request(event_id: u64, order_id: &Bytes) -> pb::WithdrawOrderRequest {
 }
 
 /// Waits for the preview of an event's email that contains `words`, and returns it.
-fn email_with(node: &TestNode, event_id: u64, words: &str) -> String {
+pub fn email_with(node: &TestNode, event_id: u64, words: &str) -> String {
     let path = format!("/v1/events/{event_id}/emails");
     until(&format!("an email says {words:?}"), || {
         let list = node.get(&path);

@@ -34,7 +34,9 @@ impl Walk<'_> {
             buyer: self.site.shop.next_key(),
             lines: vec![pb::HoldLine {
                 line: Some(pb::hold_line::Line::Seats(pb::ChosenSeats { seats, ..Default::default() })),
-                tickets: types.map(|(name, count)| pb::TicketCount { ticket_type: name.into(), count }).collect(),
+                tickets: types
+                    .map(|(name, count)| pb::TicketCount { ticket_type: name.into(), count, amount: None })
+                    .collect(),
             }],
             codes,
             tell_price: true,

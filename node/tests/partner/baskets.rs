@@ -19,7 +19,7 @@ fn seats(numbers: &[u32], ticket_type: &str) -> HoldLine {
     let seats = numbers.iter().map(|&seat| SeatRef { section: 0, seat }).collect();
     HoldLine {
         line: Some(hold_line::Line::Seats(ChosenSeats { seats, ..Default::default() })),
-        tickets: vec![TicketCount { ticket_type: ticket_type.into(), count: numbers.len() as u32 }],
+        tickets: vec![TicketCount { ticket_type: ticket_type.into(), count: numbers.len() as u32, amount: None }],
     }
 }
 

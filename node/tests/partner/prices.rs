@@ -65,7 +65,7 @@ pub async fn with_prices(node: TestNode) -> TestNode {
 }
 
 fn tickets(ticket_type: &str, count: u32) -> TicketCount {
-    TicketCount { ticket_type: ticket_type.into(), count }
+    TicketCount { ticket_type: ticket_type.into(), count, amount: None }
 }
 
 /// Builds a hold for two adults and a child, with the promo code.

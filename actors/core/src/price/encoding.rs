@@ -8,7 +8,7 @@ stored!(List: [531: 1 presale_until_ms] currency decimals taxes types prices fee
 stored!(Taxes: included per round);
 stored!(TaxRoundingLevel: 1 Ticket, 2 Rate);
 stored!(TaxRounding: 1 HalfUp, 2 Down);
-stored!(TicketType: id names tax_ppm most from_ms until_ms audience);
+stored!(TicketType: [880: 1 pay_up_to] id names tax_ppm most from_ms until_ms audience);
 stored!(Audience: channels members codes uses_per_code);
 stored!(Fee: name amount share_ppm per tax_ppm channels types on_free_tickets by_post);
 stored!(FeePer: 1 Ticket, 2 Order);

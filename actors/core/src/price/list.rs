@@ -47,6 +47,8 @@ pub struct TicketType {
     pub from_ms: u64,
     pub until_ms: u64,
     pub audience: Audience,
+    /// If set, the buyer chooses the price, from the list price up to this. Needs `Feature::ChosenAmounts`.
+    pub pay_up_to: Option<i64>,
 }
 
 /// The buyers who are eligible for a ticket type or a discount. An empty list means no restriction.
@@ -107,6 +109,11 @@ pub enum PricingError {
     TooMany {
         kind: u16,
         most: u16,
+    },
+    /// The chosen amount is out of range or off the step. `most` is the highest price of the ticket.
+    AmountNotAllowed {
+        kind: u16,
+        most: i64,
     },
 }
 
@@ -169,6 +176,7 @@ impl List {
             from_ms: 0,
             until_ms: 0,
             audience: Audience::default(),
+            pay_up_to: None,
         };
         List {
             currency: "EUR".into(),
@@ -185,7 +193,9 @@ impl List {
 
     /// Returns the lowest log level that can hold the list.
     pub fn level(&self) -> u32 {
-        if self.presale_until_ms > 0 {
+        if self.types.iter().any(|it| it.pay_up_to.is_some()) {
+            Feature::ChosenAmounts.level()
+        } else if self.presale_until_ms > 0 {
             Feature::Presale.level()
         } else if self.terms.rules.iter().any(|it| it.tickets_per_use.is_some()) {
             Feature::TicketsPerUse.level()
@@ -228,6 +238,7 @@ impl List {
             })
             && are_distinct(self.limits.iter(), |a, b| a.id.eq_ignore_ascii_case(&b.id))
             && self.types.iter().all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
+            && self.types.iter().all(|kind| kind.pay_up_to.as_ref().is_none_or(is_amount))
             && self.fees.iter().all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
             && self.limits.iter().all(|limits| is_id(&limits.id) && limits.audience.is_valid())
     }
@@ -267,6 +278,15 @@ impl List {
     pub fn list_price(&self, category: u16, kind: u16) -> Option<i64> {
         let row = self.prices.get(usize::from(category))?;
         row.get(usize::from(kind)).copied().flatten()
+    }
+
+    /// Checks the amount that a buyer has chosen for a ticket whose list price is `listed`.
+    pub(super) fn check_amount(&self, kind: u16, listed: i64, amount: i64) -> Result<(), PricingError> {
+        let up_to = self.types.get(usize::from(kind)).and_then(|it| it.pay_up_to);
+        let most = up_to.map_or(listed, |up_to| up_to.max(listed));
+        let is_allowed =
+            amount == listed || (listed..=most).contains(&amount) && self.round_down_to_step(amount) == amount;
+        if is_allowed { Ok(()) } else { Err(PricingError::AmountNotAllowed { kind, most }) }
     }
 
     /// Returns when a type goes on sale to a buyer. A type that needs neither a membership nor a code waits for the end
@@ -344,6 +364,14 @@ impl List {
         let sum = taxed.iter().map(|(amount, _)| *amount).fold(0, i64::saturating_add);
         price.tax = self.tax(&taxed);
         price.total = if self.taxes.included { sum } else { sum.saturating_add(price.tax) };
+    }
+
+    /// A donation is one amount of the donor's choice, above 0, with no fee, tax or discount.
+    pub fn suits_donations(&self) -> bool {
+        self.fees.is_empty()
+            && self.limits.is_empty()
+            && self.list_price(0, 0).is_some_and(|least| least > 0)
+            && matches!(&self.types[..], [only] if only.tax_ppm == 0 && only.pay_up_to.is_some())
     }
 
     /// Tax is due when a card is spent, not when it is sold.

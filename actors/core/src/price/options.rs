@@ -66,6 +66,9 @@ impl fmt::Debug for ShortString {
 pub struct PurchaseOptions {
     /// The ticket types of the requested places, in order. If empty, all get the default type.
     pub tickets: Vec<TicketChoice>,
+    /// The price that the buyer has chosen for the tickets of each element of `tickets`. `None` or a missing element
+    /// means the list price. Needs `Feature::ChosenAmounts`.
+    pub amounts: Vec<Option<i64>>,
     /// Promo codes. Empty ones are ignored.
     pub codes: Vec<ShortString>,
     /// The buyer's membership class, or empty.
@@ -80,8 +83,28 @@ impl PurchaseOptions {
     /// Compares with the default, without building one.
     #[inline]
     pub fn is_default(&self) -> bool {
-        let PurchaseOptions { tickets, codes, member, total_max, trip } = self;
-        tickets.is_empty() && codes.is_empty() && member.is_empty() && total_max.is_none() && trip.is_none()
+        let PurchaseOptions { tickets, amounts, codes, member, total_max, trip } = self;
+        tickets.is_empty()
+            && amounts.is_empty()
+            && codes.is_empty()
+            && member.is_empty()
+            && total_max.is_none()
+            && trip.is_none()
+    }
+
+    /// Sets the amount of the last element of `tickets`. Without any amount, `amounts` stays empty.
+    #[inline]
+    pub fn choose_amount(&mut self, amount: Option<i64>) {
+        if amount.is_some() {
+            self.amounts.resize(self.tickets.len().saturating_sub(1), None);
+            self.amounts.push(amount);
+        }
+    }
+
+    /// Returns the chosen amounts of the first tickets, in request order.
+    pub(super) fn ticket_amounts(&self) -> impl Iterator<Item = Option<i64>> {
+        let choices = self.amounts.iter().zip(&self.tickets);
+        choices.flat_map(|(amount, choice)| core::iter::repeat_n(*amount, choice.count.into()))
     }
 }
 
@@ -92,7 +115,7 @@ pub struct TicketChoice {
     pub count: u16,
 }
 
-stored!(PurchaseOptions: tickets codes member total_max trip);
+stored!(PurchaseOptions: [881: 1 amounts] tickets codes member total_max trip);
 stored!(TicketChoice: kind count);
 
 stored_as! {

@@ -160,6 +160,14 @@ impl List {
                 rules: 0,
             });
         }
+        if !options.amounts.is_empty() {
+            for (ticket, amount) in tickets.iter_mut().zip(options.ticket_amounts()) {
+                if let Some(amount) = amount {
+                    self.check_amount(ticket.kind, ticket.price, amount)?;
+                    ticket.price = amount;
+                }
+            }
+        }
         let mut stock = Cow::Borrowed(stock);
         for allowance in allowances {
             allowance.restrict(self, stock.to_mut());

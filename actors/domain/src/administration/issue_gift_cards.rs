@@ -13,7 +13,7 @@ impl Sale {
         self.sells_gift_cards()
             || self.orders_placed() == 0
                 && self.seating.holds().next().is_none()
-                && self.membership_plan().is_none()
+                && self.kind().is_event()
                 && self.price_list().is_some_and(|(_, it)| it.list.suits_gift_cards())
     }
 

@@ -22,6 +22,9 @@ impl Sale {
         if self.orders.is_current_list(list) {
             return Ok(true);
         }
+        if self.donation_terms().is_some() && !list.list.suits_donations() {
+            return Err(Rejection::PricesInvalid);
+        }
         if !list.list.suits_gift_cards() {
             self.stored_value().check_not_gift_cards()?;
         }

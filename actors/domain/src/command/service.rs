@@ -35,6 +35,16 @@ impl Service {
             Service::MakeDeal { params } if matches!(params.payer, Payer::Quoted { .. }) => {
                 level.max(Feature::QuotedDeals.level())
             }
+            Service::HoldAtCounter { cart, .. }
+            | Service::HoldForOrder { cart, .. }
+            | Service::HoldRenewal { cart, .. }
+                if !cart.options.amounts.is_empty() =>
+            {
+                level.max(Feature::ChosenAmounts.level())
+            }
+            Service::HoldAddOns { options, .. } if !options.amounts.is_empty() => {
+                level.max(Feature::ChosenAmounts.level())
+            }
             Service::HoldAtCounter { cart, .. } if !cart.sections.is_empty() => {
                 level.max(Feature::CounterSections.level())
             }

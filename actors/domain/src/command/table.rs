@@ -497,6 +497,9 @@ with_organiser_commands! {
     168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
         { organiser: SaleId, secret: [u8; 32], issue: crate::money::gift_cards::Issue }
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);
+    246 SetDonationTerms "set_donation_terms" Operator Neither Repeated Other 5 =>
+        { terms: Arc<crate::event::donations::DonationTerms> }
+        seasons: Ok(()), apply: sale.set_donation_terms(terms);
     169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
         { order: OrderId, places: Vec<u16> }
         seasons: sale.commitments().check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);

@@ -46,7 +46,8 @@ impl Sale {
                 | ProductKind::Tables
                 | ProductKind::Trip
                 | ProductKind::Membership
-                | ProductKind::GiftCard => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
+                | ProductKind::GiftCard
+                | ProductKind::Donation => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
             }
     }
 

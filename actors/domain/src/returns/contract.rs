@@ -15,6 +15,7 @@ pub enum ContractKind {
     Admission,
     Membership,
     GiftCard,
+    Donation,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,7 +30,7 @@ pub struct Contract {
     pub placed_at_ms: u64,
 }
 
-stored!(ContractKind: 1 Admission, 2 Membership, 3 GiftCard);
+stored!(ContractKind: 1 Admission, 2 Membership, 3 GiftCard, 4 Donation);
 stored!(Contract: kind currency is_withdrawable accepted_at_ms placed_at_ms);
 
 impl Sale {
@@ -38,6 +39,8 @@ impl Sale {
             ContractKind::GiftCard
         } else if self.membership_plan().is_some() {
             ContractKind::Membership
+        } else if self.donation_terms().is_some() {
+            ContractKind::Donation
         } else {
             ContractKind::Admission
         }

@@ -40,6 +40,8 @@ pub struct Extensions {
     pub referrals: Option<Arc<crate::money::referrals::HoldReferrals>>,
     /// `None` until the event issues or accepts a gift card.
     pub gift_cards: Option<Arc<crate::money::gift_cards::GiftCards>>,
+    /// Set if the sale takes donations.
+    pub donations: Option<Arc<crate::event::donations::DonationTerms>>,
     pub season_cards: Arc<crate::packages::seasons::card::SeasonCards>,
     pub renewals: crate::packages::seasons::renewal::Renewals,
     pub baskets: Arc<crate::packages::baskets::Baskets>,
@@ -85,7 +87,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations]
     references
     sellers
     referrals

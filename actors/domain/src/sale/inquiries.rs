@@ -21,6 +21,8 @@ impl Sale {
             SaleKind::GiftCards
         } else if self.membership_plan().is_some() {
             SaleKind::Membership
+        } else if self.donation_terms().is_some() {
+            SaleKind::Donations
         } else {
             SaleKind::Event
         }

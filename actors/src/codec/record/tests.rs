@@ -144,6 +144,7 @@ fn every_command_round_trips() {
     let all_options = PurchaseOptions {
         trip: ShortString::new("Kiel").zip(ShortString::new("Basel")),
         tickets: vec![choice("Kind unter 14", 2), choice("", 1_000)],
+        amounts: Vec::new(),
         codes: vec![word("FRIENDS")],
         member: word("gold"),
         total_max: Some(-1),

@@ -106,6 +106,7 @@ pub(super) fn all() -> Vec<Service> {
         MakeDeal { params: ask },
         ReturnTickets { order, places: vec![2], refund_least: 1 },
         WithdrawOrder { order, until_ms: 2, balances: vec![(3, 4)], refund_least: 1 },
+        SetDonationTerms { terms: std::sync::Arc::new(onsale_domain::event::donations::DonationTerms { suggested: vec![5], declaration: text("a") }) },
         LeaseSeats { order: lease, seats: vec![SeatRun { section: 1, count: 4, first: 0 }], until_ms: 9 },
         ReportLease { order: lease, sold: vec![1, 2], is_last: false },
         EndLease { order: lease, unreported: 2 },

@@ -61,7 +61,7 @@ pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
     let tickets = basket.map_or_else(Vec::new, |basket| {
         let kinds = [(ADULT, basket.adults), (CHILD, basket.children)];
         let counts = kinds.into_iter().filter(|(_, count)| *count > 0);
-        let counts = counts.map(|(kind, count)| pb::TicketCount { ticket_type: kind.to_owned(), count });
+        let counts = counts.map(|(kind, count)| pb::TicketCount { ticket_type: kind.to_owned(), count, amount: None });
         counts.collect()
     });
     pb::HoldLine { tickets, ..unary::line(&kind) }

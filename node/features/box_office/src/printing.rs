@@ -4,15 +4,17 @@ use onsale_admin::commands::{retry_unless_gone, retry_with_same_key};
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::Answer;
+use onsale_api::donations::DonationTerms;
 use onsale_api::operation::TicketIndex;
 use onsale_api::operations::box_office::counter::{GetTariff, NameHolder, PrintTickets, ReissueTicket};
 use onsale_api::prices::price_message;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
+use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffExtra, TariffType};
 use onsale_api::text::id_text;
 use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_delivery::order_details::WholeOrder;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_engine::seat_names::ticket_seat_name;
@@ -48,23 +50,43 @@ impl BoxOfficeAdmin {
     }
 
     /// Returns the event's ticket types and their prices.
-    async fn get_tariff(&self, _: &Call, GetTariff { event_id }: GetTariff) -> Answer<Tariff> {
-        let prices = self.node.read(&self.node.replica(event_id)?, |sale, _| sale.price_list()).await?;
+    async fn get_tariff(&self, call: &Call, GetTariff { event_id }: GetTariff) -> Answer<Tariff> {
+        // An agent sells only the events that it was given.
+        let extras = if self.node.agent_of(&call.caller).is_some() { Vec::new() } else { self.extras(event_id)? };
+        let read = |sale: &Sale, _| (sale.price_list(), sale.donation_terms().map(DonationTerms::from));
+        let (prices, donation) = self.node.read(&self.node.replica(event_id)?, read).await?;
         let Some((_, prices)) = prices else {
-            return Ok(Tariff { currency: String::new(), decimals: 0, types: Vec::new(), prices: Vec::new() });
+            return Ok(Tariff {
+                currency: String::new(),
+                decimals: 0,
+                types: Vec::new(),
+                prices: Vec::new(),
+                donation,
+                extras,
+            });
         };
         let list = &prices.list;
         let types = list.types.iter().map(|kind| TariffType {
             ticket_type: kind.id.clone(),
             names: kind.names.iter().cloned().collect(),
             restricted: kind.audience != Default::default(),
+            pay_up_to: kind.pay_up_to,
         });
         Ok(Tariff {
             currency: list.currency.clone(),
             decimals: list.decimals,
             types: types.collect(),
             prices: list.prices.clone(),
+            donation,
+            extras,
         })
+    }
+
+    fn extras(&self, event_id: SaleId) -> Answer<Vec<TariffExtra>> {
+        let (map, own) = (self.node.map(), self.node.event_entry(event_id)?);
+        let others = onsale_api::sale_kind::extras(&map, &own.organiser);
+        let others = others.filter(|it| it.sale_id != event_id.0 && it.test_mode == own.test_mode);
+        Ok(Vec::from_iter(others.map(|it| TariffExtra { event_id: it.sale_id, name: it.name.clone() })))
     }
 
     async fn name_holder(
@@ -135,8 +157,9 @@ impl BoxOfficeAdmin {
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.node.leading_replica(event_id)?, key).await?;
         let shows_gift_cards = self.shows_gift_cards(&stored);
+        let is_donation = self.node.query(event_id, |sale, _| sale.donation_terms().is_some()).await?;
         let print = move || {
-            let tickets = stored.tickets.iter().map(|item| {
+            let tickets = stored.tickets.iter().filter(|_| !is_donation).map(|item| {
                 let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
                 let is_printable = item.is_printable() && item.gift_card_code.is_none();
                 let code = gift_card.clone().or_else(|| is_printable.then(|| item.code(&venue.key)));

@@ -3,6 +3,7 @@
 mod changes;
 pub mod contacts;
 pub mod directory;
+mod donors;
 mod marketing;
 mod member_benefits;
 mod members;
@@ -32,6 +33,7 @@ pub fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
     directory::routes(routes);
     marketing::routes(routes);
     member_benefits::routes(routes);
+    donors::routes(routes);
     members::routes(routes);
     privacy::routes(routes);
     report::routes(routes);

@@ -5,6 +5,7 @@ mod checklist;
 mod create;
 mod defaults;
 mod describe;
+mod donation_sales;
 mod forecast;
 mod funding;
 mod gift_card_sales;
@@ -131,6 +132,7 @@ pub fn routes(routes: &mut Routes<'_, EventAdmin>) {
     create::routes(routes);
     describe::routes(routes);
     forecast::routes(routes);
+    donation_sales::routes(routes);
     gift_card_sales::routes(routes);
     hall_move::routes(routes);
     halls::routes(routes);

@@ -345,6 +345,7 @@ pub fn missing_particulars(node: &LocalNode, event_id: SaleId) -> BoxFuture<'_, 
         let organiser = node.event_entry(event_id)?.organiser;
         let has_zero_rate = node.query(event_id, |sale, _| {
             !sale.sells_gift_cards()
+                && sale.donation_terms().is_none()
                 && sale.price_list().is_some_and(|(_, prices)| {
                     let list = &prices.list;
                     list.types.iter().any(|it| it.tax_ppm == 0) || list.fees.iter().any(|it| it.tax_ppm == 0)

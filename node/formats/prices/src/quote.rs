@@ -246,7 +246,8 @@ impl Preview {
             PricingError::NotNow { kind } => message!("terms.time", id(kind)),
             PricingError::ForOthers { kind } => message!("terms.others", id(kind)),
             PricingError::TooMany { kind, most } => message!("terms.most", most, id(kind)),
-            // A preview cannot cause this, because it gives every ticket a type.
+            // A preview cannot cause these, because it gives every ticket a type and its list price.
+            PricingError::AmountNotAllowed { kind, .. } => format!("the amount is not allowed for {}", id(kind)).into(),
             PricingError::Uneven { named, tickets } => {
                 format!("{named} ticket types were given for {tickets} tickets").into()
             }
@@ -287,6 +288,7 @@ fn purchase_options(request: &QuoteRequest<'_>, list: &List) -> Result<PurchaseO
     Ok(PurchaseOptions {
         trip: None,
         tickets: choices.collect::<Result<_, _>>()?,
+        amounts: Vec::new(),
         codes: promo_codes.collect::<Result<_, _>>()?,
         member: canonical(request.member.unwrap_or_default(), &members)?,
         total_max: None,

@@ -46,7 +46,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     let currency = currency(&mut fields, reader);
     // `tax_ppm` is the default tax rate in parts per million: 19 % is 190,000.
     let (taxes, tax_ppm) = taxes(fields.get("tax"), reader);
-    let (types, unsold) = ticket_types(&mut fields, tax_ppm, reader);
+    let (types, unsold) = ticket_types(&mut fields, &currency, tax_ppm, reader);
     // The floor is the lowest price after discounts.
     let floor = fields.get("floor");
     let prices = fields.require("prices", reader);
@@ -208,7 +208,12 @@ fn tables<'a, 'i>(value: Option<&'a Value<'i>>, max: usize, reader: &mut Reader<
 }
 
 /// Returns the ticket types, and the indices of those that nobody can buy.
-fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'_>) -> (Vec<TicketType>, Vec<usize>) {
+fn ticket_types(
+    fields: &mut Fields<'_, '_>,
+    currency: &Currency,
+    tax_ppm: u32,
+    reader: &mut Reader<'_>,
+) -> (Vec<TicketType>, Vec<usize>) {
     let value = fields.require("type", reader);
     let values = tables(value, TYPES_MAX, reader);
     if let (Some(value), []) = (value, &values[..]) {
@@ -238,6 +243,7 @@ fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'
             from_ms,
             until_ms,
             audience: rule::audience(&mut fields, reader),
+            pay_up_to: fields.get("pay_up_to").and_then(|most| reader.amount(most, currency)),
         });
         fields.finish(reader);
     }

@@ -158,7 +158,8 @@ fn describe_products(sale: &Sale, offers: &mut [pb::SectionOffer]) {
             | ProductKind::Admission
             | ProductKind::TimedEntry
             | ProductKind::Membership
-            | ProductKind::GiftCard => SectionKind::Single,
+            | ProductKind::GiftCard
+            | ProductKind::Donation => SectionKind::Single,
         });
         offer.product_id = offer.section;
         if product.kind == ProductKind::Trip {

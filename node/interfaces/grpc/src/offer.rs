@@ -165,12 +165,24 @@ fn limits_and_terms(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOff
         presale_until_ms: Some(sale.presale_until_ms()).filter(|at_ms| *at_ms > now_ms).unwrap_or(0),
         membership: crate::members::terms(sale, now_ms),
         sells_gift_cards: sale.sells_gift_cards(),
+        donation: donation_terms(sale),
         questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),
         reminder_use: data_use(&privacy.reminder),
         ..pb::SaleOffer::default()
     }
+}
+
+fn donation_terms(sale: &Sale) -> Option<pb::DonationTerms> {
+    let (terms, limits) = (sale.donation_terms()?, sale.donation_limits()?);
+    Some(pb::DonationTerms {
+        suggested: terms.suggested_within(limits),
+        least: limits.least,
+        most: limits.most,
+        step: limits.step,
+        declaration: terms.declaration.clone(),
+    })
 }
 
 fn add_tickets(offer: &mut pb::SaleOffer, tickets: &Offer) {
@@ -196,6 +208,7 @@ fn type_offer(kind: &TicketType) -> pb::TypeOffer {
         names: names.into_iter().map(|(language, name)| pb::LocalName { language, name }).collect(),
         most: kind.most.into(),
         is_for_members: !kind.audience.members.is_empty(),
+        pay_up_to: kind.pay_up_to,
         until_ms: kind.until_ms,
     }
 }

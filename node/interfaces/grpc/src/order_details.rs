@@ -256,6 +256,11 @@ impl EncryptedDetails {
 pub(crate) fn contact(person: Person) -> pb::Contact {
     pb::Contact {
         opt_in: person.opt_in.map(|it| pb::OptIn { organiser: it.organiser, wording: it.wording }),
+        tax_declaration: person.tax_declaration.map(|it| pb::TaxDeclaration {
+            name: it.name,
+            address: it.address,
+            wording: it.wording,
+        }),
         name: person.name,
         language: person.language,
         mail: person.mail,

@@ -128,7 +128,7 @@ fn parse_quote(message: &QuoteTicketsRequest) -> Result<QuoteInput, Vec<tonic_ty
         let section = (line.section).map(|section| violations.section(&field, section));
         let line_types = std::slice::from_ref(tickets);
         let next = options.tickets.len();
-        read_types(line_types, &field, &mut options.tickets, &mut violations);
+        read_types(line_types, &field, &mut options, &mut violations);
         let count = options.tickets.get(next).map_or(0, |it| it.count);
         if locations.len() <= TICKETS_MAX {
             let location = PriceLocation { category, section };
@@ -153,6 +153,7 @@ fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> Get
         from_ms: list.sale_starts_ms(kind, &PurchaseOptions::default()),
         until_ms: kind.until_ms,
         restricted: kind.audience != Default::default(),
+        pay_up_to: kind.pay_up_to,
     });
     let prices = list.prices.iter().map(|row| {
         let prices = list.types.iter().zip(row);

@@ -30,6 +30,7 @@ pub async fn get(port: &Port, request: Request<GetProfileRequest>) -> Result<Get
         languages: map.offered_languages(&organiser),
         is_test_copy: map.is_copy(),
         membership_event_ids: plans.into_iter().map(|it| it.0).collect(),
+        extra_event_ids: Vec::from_iter(onsale_api::sale_kind::extras(&map, &organiser).map(|it| it.sale_id)),
         name: profile.name,
         color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),

@@ -60,7 +60,11 @@ impl OrderTickets {
     fn read(sale: &Sale, id: OrderId, partner: PartnerId, is_own_shop: bool) -> Result<OrderTickets, Rejection> {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
-        let tickets = sale.tickets(id)?;
+        let mut tickets = sale.tickets(id)?;
+        if sale.donation_terms().is_some() {
+            // A donation admits nobody, so it has no code and no pass.
+            tickets.clear();
+        }
         let holder = |it: &onsale_core::ticket::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
         let draft = |ticket: onsale_core::ticket::Ticket| {
             let section = ticket.place.section;

@@ -24,6 +24,7 @@ export const PAGES = [
   { part: "members", name: "members", right: "personal:read", icon: "card" },
   { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
   { part: "gift-cards", name: "gift-cards", right: "orders:read", icon: "tag" },
+  { part: "donations", name: "donations", right: "orders:read", icon: "hand" },
   { part: "till", name: "till", right: "orders:read", icon: "money" },
   { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
   { part: "statement", name: "statement", right: "orders:read", under: "accounting" },

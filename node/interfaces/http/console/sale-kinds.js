@@ -13,6 +13,7 @@ const SALE_KINDS = {
   event: { home: ["catalogue", "#/events"] },
   membership: { home: ["members", "#/members"], tabs: [...COMMON, "gate", "promotion", "messages", "imports"] },
   gift_cards: { home: ["gift-cards", "#/gift-cards"], tabs: COMMON },
+  donations: { home: ["donations", "#/donations"], tabs: COMMON },
 };
 
 /** @typedef {{sale_kind?: Api["SaleKind"]}} Sale */

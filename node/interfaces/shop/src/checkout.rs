@@ -12,9 +12,11 @@ mod answers;
 mod basket;
 mod change;
 mod cookie;
+mod declaration;
 mod details;
 mod earlier;
 mod extension;
+mod extras;
 mod form;
 mod group;
 mod holding;
@@ -266,6 +268,9 @@ async fn submit_form(
     // A voucher pays only for its own event, whose tickets then need a basket of their own.
     if !basket.others.is_empty() && held.parts().any(HeldBasket::has_own_voucher) {
         return Ok(Some(Box::pin(holding::finish(cx, basket.clone())).await? + "?note=changed"));
+    }
+    if cx.has(extras::BUTTON) {
+        return Box::pin(extras::add(cx, basket, &held)).await.map(Some);
     }
     if matches!(action, "" | "update") {
         cookie::update(cx, basket);

@@ -5,6 +5,7 @@
 //! fields start with `n.`. A [`PickerRequest`] holds the request's data that all kinds need.
 
 mod add_ons;
+mod donation;
 mod groups;
 mod products;
 mod quotes;
@@ -61,7 +62,11 @@ fn has_map(offer: &api::SaleOffer, inventory: &api::GetInventoryResponse) -> boo
 
 /// Shows the picker. When its form is posted, holds the chosen tickets and redirects to the checkout.
 async fn page(cx: Context) -> Reply {
-    let event_id = crate::offer::from_path(&cx).await?.event.event_id;
+    let sale = crate::offer::from_path(&cx).await?;
+    if let Some(terms) = &sale.offer.donation {
+        return Box::pin(donation::page(&cx, &sale, terms)).await;
+    }
+    let event_id = sale.event.event_id;
     let mut picker = match PickerRequest::load(&cx, event_id).await? {
         Ok(picker) => picker,
         Err(path) => return Ok(Response::redirect(&path)),

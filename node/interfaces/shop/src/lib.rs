@@ -23,6 +23,7 @@ mod color;
 mod config;
 mod consents;
 mod context;
+mod donations;
 mod draft_key;
 mod echo;
 pub mod email_link;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::prelude::*;
 
-const TEXT_CHARS_MAX: usize = 200;
+pub(crate) const TEXT_CHARS_MAX: usize = 200;
 /// A link carries at most this many bytes of answers, because proxies limit its length.
 const LINK_BYTES_MAX: usize = 1_500;
 /// Sorts before the keys of tickets.
@@ -34,6 +34,15 @@ impl Answers {
             }
         }
         answers
+    }
+
+    /// Names a field about the whole order, whose value `for_order` returns.
+    pub(crate) fn order_field(event_id: u64, key: &str) -> String {
+        format!("answer-{event_id}-{WHOLE_ORDER}-{key}")
+    }
+
+    pub(crate) fn for_order(&self, key: &str) -> &str {
+        self.0.get(WHOLE_ORDER).and_then(|it| it.get(key)).map_or("", String::as_str)
     }
 
     /// Returns the answers that fit this event's share of a link.

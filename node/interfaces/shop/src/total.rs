@@ -143,7 +143,7 @@ async fn lines(cx: &Context, sale: &Sale, selection: &Selection) -> Option<(Vec<
     let lines = Vec::from_iter(counts.into_iter().map(|(((category, section), id), count)| api::QuoteLine {
         category,
         section,
-        tickets: Some(api::TicketCount { ticket_type: id.to_owned(), count }),
+        tickets: Some(api::TicketCount { ticket_type: id.to_owned(), count, amount: None }),
     }));
     (!lines.is_empty()).then_some((lines, is_exact))
 }

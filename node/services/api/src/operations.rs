@@ -47,7 +47,7 @@ modules! {
     "Reports": money::reports, box_office::reports, customers::reports, money::promotion, events::promotion,
         money::accounting, money::statement;
     "Money": money::ledger, events::ledger, money::payments, money::invoices, money::bank_transfers,
-        money::payment_accounts, money::gift_cards, events::gift_cards;
+        money::payment_accounts, money::gift_cards, events::gift_cards, events::donations;
     "Audit": platform::audit;
     "Access": team::partners, messages::partners, team::agents, events::agents, money::agents, team::login,
         team::session, team::members, team::second_factor, team::sso;

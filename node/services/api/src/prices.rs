@@ -14,6 +14,7 @@ pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
     let tickets = tickets.map(|((paid, listed), discounts)| TicketPrice {
         ticket_type: list.types[usize::from(paid.kind)].id.clone(),
         list: listed,
+        is_amount_chosen: list.types[usize::from(paid.kind)].pay_up_to.is_some(),
         price: paid.price,
         off: discounts
             .into_iter()

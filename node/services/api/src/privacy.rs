@@ -7,7 +7,7 @@ pub mod receipt;
 
 use onsale_core::ids::{OrderId, PartnerId, SaleId};
 
-pub use self::person::{Billing, Greeting, OptIn, Person};
+pub use self::person::{Billing, Greeting, OptIn, Person, TaxDeclaration};
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

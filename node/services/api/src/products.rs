@@ -99,6 +99,7 @@ pub enum Kind {
     Trip,
     Membership,
     GiftCard,
+    Donation,
 }
 
 /// How often a ticket admits. `in_and_out` needs an exit scan before each re-entry, and `custom` is any other limit.
@@ -137,6 +138,7 @@ impl From<ProductKind> for Kind {
             ProductKind::Trip => Kind::Trip,
             ProductKind::Membership => Kind::Membership,
             ProductKind::GiftCard => Kind::GiftCard,
+            ProductKind::Donation => Kind::Donation,
         }
     }
 }

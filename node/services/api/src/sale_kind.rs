@@ -2,10 +2,12 @@
 
 use onsale_core::product::SaleKind;
 use onsale_log::v1 as log;
-use onsale_map::SaleEntry;
+use onsale_map::{Map, SaleEntry, SaleState};
 use onsale_proto::channel::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+const EXTRAS_MAX: usize = 8;
 
 /// What is sold under an event ID. Only an `event` has tickets and a capacity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -16,6 +18,7 @@ pub enum SaleKindName {
     Event,
     Membership,
     GiftCards,
+    Donations,
 }
 
 impl From<SaleKind> for SaleKindName {
@@ -24,6 +27,7 @@ impl From<SaleKind> for SaleKindName {
             SaleKind::Event => SaleKindName::Event,
             SaleKind::Membership => SaleKindName::Membership,
             SaleKind::GiftCards => SaleKindName::GiftCards,
+            SaleKind::Donations => SaleKindName::Donations,
         }
     }
 }
@@ -34,6 +38,7 @@ impl From<SaleKindName> for SaleKind {
             SaleKindName::Event => SaleKind::Event,
             SaleKindName::Membership => SaleKind::Membership,
             SaleKindName::GiftCards => SaleKind::GiftCards,
+            SaleKindName::Donations => SaleKind::Donations,
         }
     }
 }
@@ -44,7 +49,19 @@ pub fn listed(entry: &SaleEntry) -> SaleKind {
         log::SaleKind::Unspecified => SaleKind::Event,
         log::SaleKind::Membership => SaleKind::Membership,
         log::SaleKind::GiftCards => SaleKind::GiftCards,
+        log::SaleKind::Donations => SaleKind::Donations,
     }
+}
+
+/// Returns an organiser's published sales that the basket and the counter offer beside tickets, newest first.
+pub fn extras<'a>(map: &'a Map, organiser: &'a str) -> impl Iterator<Item = &'a SaleEntry> {
+    let extras = map.sales.values().rev().filter(move |entry| {
+        listed(entry).is_extra()
+            && entry.organiser == organiser
+            && entry.state == SaleState::Opened
+            && !map.listings.get(&entry.sale_id).is_some_and(|it| it.0.is_draft)
+    });
+    extras.take(EXTRAS_MAX)
 }
 
 pub fn to_log(kind: SaleKind) -> log::SaleKind {
@@ -52,6 +69,7 @@ pub fn to_log(kind: SaleKind) -> log::SaleKind {
         SaleKind::Event => log::SaleKind::Unspecified,
         SaleKind::Membership => log::SaleKind::Membership,
         SaleKind::GiftCards => log::SaleKind::GiftCards,
+        SaleKind::Donations => log::SaleKind::Donations,
     }
 }
 
@@ -60,6 +78,7 @@ pub fn to_proto(kind: SaleKind) -> pb::SaleKind {
         SaleKind::Event => pb::SaleKind::Event,
         SaleKind::Membership => pb::SaleKind::Membership,
         SaleKind::GiftCards => pb::SaleKind::GiftCards,
+        SaleKind::Donations => pb::SaleKind::Donations,
     }
 }
 
@@ -68,5 +87,6 @@ pub fn from_proto(kind: pb::SaleKind) -> SaleKind {
         pb::SaleKind::Unspecified | pb::SaleKind::Event => SaleKind::Event,
         pb::SaleKind::Membership => SaleKind::Membership,
         pb::SaleKind::GiftCards => SaleKind::GiftCards,
+        pb::SaleKind::Donations => SaleKind::Donations,
     }
 }

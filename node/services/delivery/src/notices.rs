@@ -2,6 +2,7 @@
 //! crate lays it out.
 
 mod contract;
+mod donation;
 pub(crate) mod facts;
 mod membership;
 mod money;
@@ -90,7 +91,10 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
         (details.price, details.refund_terms) = (writer.price(), writer.refund_terms());
         writer.add_contract(&mut details);
     }
-    if matches!(facts.occasion, Occasion::Moved) {
+    if writer.is_donation_receipt() {
+        writer.complete_donation_receipt(&mut details, to);
+    }
+    if matches!(facts.occasion, Occasion::Moved) && !facts.is_donation {
         details.moved_tickets = writer.tickets();
     }
     let mut notice = Notice {
@@ -119,6 +123,7 @@ impl Writer<'_> {
         let bill = self.bill().filter(|_| self.facts.occasion.is_purchase());
         let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
         match self.facts.occasion {
+            _ if self.is_donation_receipt() => self.donation_receipt(),
             Occasion::Confirmation if bill.is_some() => NoticeKind::Order { total, tickets: self.tickets() },
             Occasion::Confirmation | Occasion::Reissued => NoticeKind::Tickets { tickets: self.tickets() },
             Occasion::Issued(reason) => NoticeKind::Issued { reason, total, tickets: self.tickets() },

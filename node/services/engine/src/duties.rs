@@ -29,6 +29,8 @@ impl Duties {
         match kind {
             // Article 16(l) exempts leisure services for a specific date or period.
             ContractKind::Admission => false,
+            // A donor gets nothing in return, so there is no contract of sale.
+            ContractKind::Donation => false,
             ContractKind::Membership | ContractKind::GiftCard => true,
         }
     }
@@ -58,11 +60,12 @@ mod tests {
 
     #[test]
     fn withdrawal_follows_from_the_country_and_the_kind() {
-        use ContractKind::{Admission, GiftCard, Membership};
+        use ContractKind::{Admission, Donation, GiftCard, Membership};
         for (country, currency, kind, days) in [
             ("DE", "EUR", Membership, Some(14)),
             ("NO", "USD", GiftCard, Some(14)),
             ("DE", "EUR", Admission, None),
+            ("DE", "EUR", Donation, None),
             ("CH", "EUR", Membership, None),
             ("", "PLN", GiftCard, Some(14)),
             ("", "CNY", GiftCard, None),

@@ -21,7 +21,7 @@ fn hold(sale: &TestSale, code: &str) -> pb::PlaceHoldRequest {
         idempotency_key: sale.shop.next_key(),
         lines: vec![pb::HoldLine {
             line: Some(pb::hold_line::Line::BestAvailable(best)),
-            tickets: vec![pb::TicketCount { ticket_type: "ERMAESSIGT".into(), count: 1 }],
+            tickets: vec![pb::TicketCount { ticket_type: "ERMAESSIGT".into(), count: 1, amount: None }],
         }],
         codes: vec![code.into()],
         ..Default::default()

@@ -363,6 +363,9 @@ impl Route {
 
     /// Creates an event in the state that the request needs.
     fn prepare_event(&self, node: &TestNode) -> u64 {
+        if self.tail() == "/donation-terms" {
+            return crate::admin::donations::add_fund(node);
+        }
         if self.tail() == "/gift-card-sales" {
             return crate::admin::gift_cards::add_seller(node);
         }
@@ -522,6 +525,7 @@ impl Route {
                 json!({ "plan": node.get(path.trim_end_matches("/revisions"))["plan"] })
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
+            (_, "/donation-terms") => json!({ "suggested": [500] }),
             (_, "/membership-plan") => return crate::admin::members::TERMS.into(),
             (_, "/members/import") => return "Name\nAda Byron\n".into(),
             (_, "/v1/gift-cards/lookup") => {

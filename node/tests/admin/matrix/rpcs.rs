@@ -124,7 +124,7 @@ impl Row for Rpc {
             "watch_orders" => for_event!(WatchOrdersRequest),
             "get_price_list" => for_event!(GetPriceListRequest),
             "quote_tickets" => {
-                let tickets = Some(pb::TicketCount { ticket_type: "adult".into(), count: 1 });
+                let tickets = Some(pb::TicketCount { ticket_type: "adult".into(), count: 1, amount: None });
                 for_event!(QuoteTicketsRequest, lines: vec![pb::QuoteLine { tickets, ..Default::default() }])
             }
             // Holds, orders and tickets.

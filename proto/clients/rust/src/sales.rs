@@ -203,7 +203,7 @@ impl Hold {
     /// Gives the next `count` seats this ticket type.
     pub fn tickets(mut self, ticket_type: impl Into<String>, count: u32) -> Hold {
         let ticket_type = ticket_type.into();
-        self.0.lines[0].tickets.push(TicketCount { ticket_type, count });
+        self.0.lines[0].tickets.push(TicketCount { ticket_type, count, amount: None });
         self
     }
 

@@ -13,6 +13,7 @@ impl From<PricingError> for Rejection {
             PricingError::NotSoldHere { category, kind } => {
                 Rejection::TicketTypeNotSoldHere { ticket_type: kind, category }
             }
+            PricingError::AmountNotAllowed { most, .. } => Rejection::AmountNotAllowed { most: most.unsigned_abs() },
             PricingError::NotNow { kind } => Rejection::TicketTypeNotOnSale { ticket_type: kind },
             PricingError::ForOthers { kind } => Rejection::TicketTypeForOthers { ticket_type: kind },
             PricingError::TooMany { kind, most: limit } => {

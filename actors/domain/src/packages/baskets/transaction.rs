@@ -34,13 +34,18 @@ pub struct BasketWork {
     pub basket: Arc<Basket>,
     /// `None` if the basket is free.
     pub charge: Option<ChargeName>,
-    /// Where the first event sends its notifications. See `Calendar::notification_routes`.
+    /// Where the first event sends its notifications. See `Sale::shared_email_routes`.
     pub routes: Vec<String>,
 }
 
 stored!(BasketWork: basket charge routes);
 
 impl Sale {
+    /// Returns where a confirmation goes that the parts of a basket can share. A donation's receipt is never shared.
+    fn shared_email_routes(&self) -> Vec<String> {
+        if self.donation_terms().is_some() { Vec::new() } else { self.calendar().notification_routes() }
+    }
+
     /// Pins the first event's hold, and asks the others to pin theirs. Any charge must be parked.
     pub(crate) fn begin_basket(
         &mut self,
@@ -50,7 +55,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) {
         self.move_deadline(held, PINNED_MS, changes);
-        let routes = self.calendar().notification_routes();
+        let routes = self.shared_email_routes();
         let plan = Plan {
             coordinator: basket.first(),
             participants: basket.others().map(|part| part.event).collect(),
@@ -127,7 +132,7 @@ impl Part for BasketWork {
 
     fn commit(&self, sale: &mut Sale, cx: &mut Context<'_>) {
         // The first event's email reaches the buyer wherever this event's own would.
-        let routes = sale.calendar().notification_routes();
+        let routes = sale.shared_email_routes();
         let shares_email =
             !cx.is_coordinator() && !routes.is_empty() && routes.iter().all(|it| self.routes.contains(it));
         // Only a loss of data can make this fail.

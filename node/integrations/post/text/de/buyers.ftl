@@ -87,6 +87,12 @@ email-membership_ending-title = Ihre Mitgliedschaft endet bald
 email-membership_ending-text = Ihre Mitgliedschaft „{ $event }“ ist bis { $date } gültig.
 email-membership_ending-more = Sie können sie online oder an der Ticketkasse verlängern. Geben Sie dabei diese E-Mail-Adresse an, dann geht kein bezahlter Tag verloren. Sie verlängert sich nicht automatisch.
 email-membership_ending-button = Mitgliedschaft verlängern
+email-donation-title = Vielen Dank für Ihre Spende
+email-donation-text = Wir haben Ihre Spende von { $amount } für { $event } erhalten.
+email-donation-more = Bitte bewahren Sie diesen Beleg auf. Sie haben keine Gegenleistung bekommen.
+email-donation-button = Beleg ansehen
+email-donation-declaration = Als { $name }, { $address }, haben Sie erklärt: „{ $wording }“
+
 email-exchange-title = Tickets umgetauscht
 email-exchange-text = Ihr Umtausch für { $event } ist abgeschlossen. Die zurückgegebenen Tickets sind nicht mehr gültig.
 email-exchange-more = Ihr Wert wurde abzüglich etwaiger Umtauschgebühren auf die folgenden neuen Tickets angerechnet.

@@ -110,6 +110,12 @@ email-membership_ending-text = Your membership of { $event } is valid until { $d
 email-membership_ending-more = You can renew it online or at the box office. Use this email address, and you lose none of the days that you have paid for. It does not renew by itself.
 email-membership_ending-button = Renew your membership
 
+email-donation-title = Thank you for your donation
+email-donation-text = We have received your donation of { $amount } for { $event }.
+email-donation-more = Please keep this receipt. No goods or services were given in return.
+email-donation-button = View your receipt
+email-donation-declaration = As { $name }, { $address }, you declared: “{ $wording }”
+
 email-exchange-title = Tickets exchanged
 email-exchange-text = Your exchange for { $event } is complete. The tickets that you gave back are no longer valid.
 email-exchange-more = Their value, less any exchange fee, was counted towards the new tickets below.

@@ -87,6 +87,12 @@ email-membership_ending-title = Su carné de socio caduca pronto
 email-membership_ending-text = Su carné de socio de { $event } es válido hasta el { $date }.
 email-membership_ending-more = Puede renovarlo en línea o en taquilla. Use esta dirección de correo y no perderá ningún día ya pagado. No se renueva automáticamente.
 email-membership_ending-button = Renovar el carné
+email-donation-title = Gracias por su donación
+email-donation-text = Hemos recibido su donación de { $amount } para { $event }.
+email-donation-more = Guarde este recibo. No se han entregado bienes ni servicios a cambio.
+email-donation-button = Ver el recibo
+email-donation-declaration = Como { $name }, { $address }, ha declarado: «{ $wording }»
+
 email-exchange-title = Entradas cambiadas
 email-exchange-text = Su cambio para { $event } se ha completado. Las entradas que devolvió ya no son válidas.
 email-exchange-more = Su valor, menos los posibles gastos de cambio, se ha descontado de las nuevas entradas de abajo.

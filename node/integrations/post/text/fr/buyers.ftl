@@ -109,6 +109,12 @@ email-membership_ending-text = Votre adhésion à { $event } est valable jusqu'a
 email-membership_ending-more = Vous pouvez la renouveler en ligne ou au guichet. Utilisez cette adresse e-mail pour ne perdre aucun jour déjà payé. Elle ne se renouvelle pas automatiquement.
 email-membership_ending-button = Renouveler votre adhésion
 
+email-donation-title = Merci pour votre don
+email-donation-text = Nous avons reçu votre don de { $amount } pour { $event }.
+email-donation-more = Conservez ce reçu. Ce don n’a donné lieu à aucune contrepartie.
+email-donation-button = Voir le reçu
+email-donation-declaration = En tant que { $name }, { $address }, vous avez déclaré : « { $wording } »
+
 email-exchange-title = Billets échangés
 email-exchange-text = Votre échange pour { $event } est effectué. Les billets que vous avez rendus ne sont plus valables.
 email-exchange-more = Leur valeur, moins les éventuels frais d'échange, a été déduite du prix des nouveaux billets ci-dessous.

@@ -87,6 +87,12 @@ email-membership_ending-title = 会員資格の有効期限が近づいていま
 email-membership_ending-text = 「{ $event }」の会員資格は{ $date }まで有効です。
 email-membership_ending-more = オンラインまたはチケット窓口で更新いただけます。このメールアドレスでお手続きいただくと、お支払い済みの期間は失われません。自動では更新されません。
 email-membership_ending-button = 会員資格を更新する
+email-donation-title = ご寄付ありがとうございます
+email-donation-text = { $event }への{ $amount }のご寄付を受領しました。
+email-donation-more = この受領書は大切に保管してください。対価となる物品やサービスの提供はありません。
+email-donation-button = 受領書を見る
+email-donation-declaration = { $name }様（{ $address }）の申告内容：「{ $wording }」
+
 email-exchange-title = チケット交換完了
 email-exchange-text = 「{ $event }」のチケット交換が完了しました。交換前のチケットは無効になりました。
 email-exchange-more = 交換前のチケット代金は、所定の交換手数料を差し引いて、下記の新しいチケットに充当しました。

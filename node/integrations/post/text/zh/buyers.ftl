@@ -107,6 +107,12 @@ email-membership_ending-text = 您的“{ $event }”会员资格有效期至 { 
 email-membership_ending-more = 您可在线或到售票处续费。使用此邮箱续费，已付费的天数不会损失。会员资格不会自动续期。
 email-membership_ending-button = 续费会员
 
+email-donation-title = 感谢您的捐款
+email-donation-text = 我们已收到您为{ $event }捐赠的 { $amount }。
+email-donation-more = 请保留此收据。我们未就此提供任何商品或服务。
+email-donation-button = 查看收据
+email-donation-declaration = { $name }（{ $address }）已声明：“{ $wording }”
+
 email-exchange-title = 换票成功
 email-exchange-text = 您的“{ $event }”门票已更换，换出的门票已失效。
 email-exchange-more = 原票款在扣除换票费（如有）后，已用于抵扣以下新门票。

@@ -16,6 +16,7 @@ import { ownPlan } from "../members/plans.js";
 import { eventQuestions } from "../order/answers.js";
 import { isEvent } from "../sale-kinds.js";
 import { isSeasonType } from "../season/ticket.js";
+import { amountField } from "../sell/amounts.js";
 import { Cart, isPending, settle } from "../sell/cart.js";
 import { extras } from "../sell/extras.js";
 import { onKeys } from "../sell/keys.js";
@@ -66,7 +67,10 @@ function placeLine(cart, types, place, at) {
     });
   /** @type {HTMLSelectElement} */
   const type = select(
-    { "aria-label": `${t("column.ticket_type")} ${name}`, onchange: () => replace({ ...selected, type: type.value }) },
+    {
+      "aria-label": `${t("column.ticket_type")} ${name}`,
+      onchange: () => replace({ ...selected, type: type.value, amount: undefined }),
+    },
     types,
     selected.type,
   );
@@ -84,6 +88,9 @@ function placeLine(cart, types, place, at) {
       types.length > 1 && type,
       isRemovable && iconButton("close", t("sell.remove", { name }), remove),
     ),
+    price &&
+      selected.amount !== undefined &&
+      amountField(price, selected.amount, (amount) => replace({ ...selected, amount })),
     reason && h("p", { class: "house-reason" }, t("house.seat", { reason })),
     price &&
       ticket &&
@@ -270,7 +277,7 @@ export async function open(page) {
     .map(({ ticket_type }) => [ticket_type, typeName(tariff, ticket_type)]);
   const allTypes = select({ "aria-label": t("sell.types"), hidden: types.length < 2 }, types);
   allTypes.onchange = () =>
-    cart.change((all) => ({ places: all.map((place) => ({ ...place, type: allTypes.value })) }));
+    cart.change((all) => ({ places: all.map((place) => ({ ...place, type: allTypes.value, amount: undefined })) }));
   const comp = h("input", { type: "checkbox" });
   comp.onchange = () => cart.change(() => ({ complimentary: comp.checked }));
   const quantity = h("input", {
@@ -304,8 +311,10 @@ export async function open(page) {
   const choice = h(
     "div",
     { class: "stack sell-choice" },
-    h("div", { class: "bar quick" }, quick),
-    bar(quantity, isStaff && h("label", { class: "check" }, comp, t("sell.comp"))),
+    !tariff.donation && [
+      h("div", { class: "bar quick" }, quick),
+      bar(quantity, isStaff && h("label", { class: "check" }, comp, t("sell.comp"))),
+    ],
     bar(where, allTypes),
     products.isHall && products.buttons,
   );

@@ -14,7 +14,7 @@ import { isUnknownOutcome, retryError } from "../ask.js";
  */
 /** @typedef {Api["CounterHoldInput"]["lines"][number]} Line */
 /** @typedef {import("./products.js").Products} Products */
-/** @typedef {{section: number, seat: number, type: string}} Place */
+/** @typedef {{section: number, seat: number, type: string, amount?: number}} Place */
 /**
  * @typedef {object} Contents
  * @property {Place[]} places
@@ -64,8 +64,9 @@ export async function settle(path, write) {
  */
 export function holdRequest(products, places, more = []) {
   /** @type {Line[]} */
-  const single = places.map(({ section, seat, type }) => ({
+  const single = places.map(({ section, seat, type, amount }) => ({
     ticket_type: type,
+    amount,
     ...(products.isStanding(section) ? { section, quantity: 1 } : { seats: [{ section, seat }] }),
   }));
   /** @type {Map<string, Line>} */
@@ -214,11 +215,11 @@ export class Cart extends EventTarget {
   #take(held, { codes, complimentary, extra }) {
     if (held?.hold_id !== this.held?.hold_id) this.reservation = null;
     const places =
-      held?.places.map(({ section, seat }, index) => ({
-        section,
-        seat,
-        type: held.price?.tickets[index]?.ticket_type ?? "",
-      })) ?? [];
+      held?.places.map(({ section, seat }, index) => {
+        const ticket = held.price?.tickets[index];
+        const amount = ticket?.is_amount_chosen && !complimentary ? ticket.list : undefined;
+        return { section, seat, type: ticket?.ticket_type ?? "", amount };
+      }) ?? [];
     this.held = held;
     this.contents = { places, codes, complimentary, extra };
     this.endsAt = Date.now() + (held?.left_ms ?? 0);

@@ -1,7 +1,8 @@
 // What other features add to the counter, above the cart's lines.
 
-import { h } from "../dom.js";
+import { bar, h, link } from "../dom.js";
 import { memberLookup } from "../members/counter.js";
+import { donationAmounts } from "./amounts.js";
 
 /**
  * @typedef {object} Counter
@@ -12,8 +13,20 @@ import { memberLookup } from "../members/counter.js";
  * @property {import("../hall.js").Hall | null} hall `null` if the event has no seats.
  */
 
+/**
+ * Leads to the organiser's products that are not admissions. Leaving would release the cart, so it must be empty.
+ * @param {Counter} counter
+ */
+function otherSales({ tariff, cart }) {
+  if (!tariff.extras.length) return null;
+  const links = tariff.extras.map(({ event_id, name }) => link(name, `#/events/${event_id}/sell`, "button ghost"));
+  const element = h("div", {}, bar(links));
+  cart.addEventListener("change", () => (element.hidden = Boolean(cart.held)));
+  return element;
+}
+
 /** @type {((counter: Counter) => Child | Promise<Child>)[]} */
-const EXTRAS = [memberLookup];
+const EXTRAS = [memberLookup, donationAmounts, otherSales];
 
 /** @param {Counter} counter */
 export async function extras(counter) {

@@ -36,6 +36,7 @@ const IS_PLACE = {
   trip: true,
   membership: false,
   gift_card: false,
+  donation: false,
 };
 
 /**

@@ -44,6 +44,7 @@ export function sold(page, tariff, order, { total, tendered }) {
       next,
       printButtons(page, order_id),
       link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
+      tariff.extras.map(({ event_id, name }) => link(name, `#/events/${event_id}/sell`, "button ghost")),
       page.event.test_mode &&
         page.may("staff") && [
           button(t("sell.scan"), () => {

@@ -140,6 +140,7 @@ function typeRow(draft, type, at, onRenamed) {
               new Fields(draft, [...fields.path, "name"]).text(other, { label: `${t("terms.key.name")} (${other})` }),
             ),
           fields.count("most"),
+          fields.amount("pay_up_to", { hint: t("terms.type.pay_up_to.hint") }),
           fields.percent("tax", { placeholder: draft.get(["prices", "tax", "rate"]) ?? "0" }),
           fields.time("from", { label: t("terms.type.from") }),
           fields.time("until", { label: t("terms.type.until") }),

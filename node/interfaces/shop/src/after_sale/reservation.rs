@@ -62,7 +62,7 @@ pub async fn request(
                 Some(_) => Line::Seats(api::ChosenSeats { seats: vec![seat], ..Default::default() }),
                 None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: 1 }),
             }),
-            tickets: vec![api::TicketCount { ticket_type, count: 1 }],
+            tickets: vec![api::TicketCount { ticket_type, count: 1, amount: None }],
         })
     };
     let pairs = proposal.places.iter().zip(&proposal.seats);

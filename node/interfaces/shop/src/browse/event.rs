@@ -46,6 +46,8 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
     let profile = cx.profile(event.event_id, cx.language()).await;
     let benefits = Box::pin(join::benefits(&cx, &sale)).await;
     let is_membership = sale.offer.membership.is_some();
+    let is_donation = sale.offer.donation.is_some();
+    let has_tickets = !sale.offer.sells_gift_cards && !is_membership && !is_donation;
     let description = cx.description(event);
     // The main button, as a page name and a label. Omit it if that page could not help the visitor.
     let action = match status::action(&cx, event) {
@@ -54,6 +56,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
         Some(("waitlist", _)) if !sale.offer.sends_email => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
         Some(("tickets", _)) if sale.offer.sells_gift_cards => Some(("tickets", cx.t("gift_card.buy"))),
+        Some(("tickets", _)) if is_donation => Some(("tickets", cx.t("donation.give"))),
         Some(("tickets", _)) if is_membership => Some(("tickets", cx.t("members.join"))),
         action => action,
     };
@@ -71,10 +74,10 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
             div.stack.loose {
                 @if is_membership && !is_over { section.card { h2 { (cx.t("members.benefits")) } (benefits) } }
                 @if !description.is_empty() {
-                    section.stack { h2 { (cx.t(if is_membership { "members.about" } else { "browse.event.about" })) } (ui::paragraphs(description)) }
+                    section.stack { h2 { (cx.t(if is_donation { "donation.about" } else if is_membership { "members.about" } else { "browse.event.about" })) } (ui::paragraphs(description)) }
                 }
                 (media::gallery(&cx, event))
-                @if !is_over && !join::is_over(&sale) && event.prices.is_some() {
+                @if !is_over && !is_donation && !join::is_over(&sale) && event.prices.is_some() {
                     section.card {
                         h2 { (cx.t("browse.event.prices")) }
                         (offer::price_table(&cx, &sale))
@@ -91,11 +94,11 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
                     }
                 }
                 (dates)
-                @if !terms.0.is_empty() && !sale.offer.sells_gift_cards && !is_membership { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
+                @if !terms.0.is_empty() && has_tickets { section.card { h2 { (cx.t("browse.event.refunds")) } (terms) } }
             }
             @if !is_over {
                 div.stack.beside {
-                    @if !sale.offer.sells_gift_cards && !is_membership { (good_to_know(&cx, &sale)) }
+                    @if has_tickets { (good_to_know(&cx, &sale)) }
                     @if !is_preview { (share(&cx, event)) }
                 }
             }

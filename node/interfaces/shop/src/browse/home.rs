@@ -6,7 +6,7 @@ use crate::prelude::*;
 
 const CAROUSEL_SIZE: usize = 4;
 const NEXT_MAX: usize = 12;
-const OTHER_KINDS: [api::SaleKind; 2] = [api::SaleKind::Membership, api::SaleKind::GiftCards];
+const OTHER_KINDS: [api::SaleKind; 3] = [api::SaleKind::Membership, api::SaleKind::GiftCards, api::SaleKind::Donations];
 
 pub async fn page(cx: Context) -> Reply {
     let Catalogue { overview, all } = Catalogue::load(&cx).await?;

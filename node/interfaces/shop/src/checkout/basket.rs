@@ -28,6 +28,8 @@ pub(super) struct Appendix {
     further_cards: Vec<String>,
     recipients: Vec<Recipient>,
     billing: BillingRest,
+    /// The prices that the buyer has chosen, each after the position of its ticket.
+    amounts: Vec<(usize, i64)>,
 }
 
 /// Identifies a hold, or the holds of a season ticket.
@@ -77,6 +79,9 @@ pub struct Ticket {
     pub section: u32,
     pub seat: Option<u32>,
     pub ticket_type: String,
+    /// Set if the buyer chooses its price. The fields above are a released format, so the `Appendix` has it.
+    #[serde(skip)]
+    pub amount: Option<i64>,
 }
 
 impl BasketId {
@@ -152,16 +157,23 @@ impl Basket {
     }
 
     pub(super) fn appendix(&self) -> Appendix {
+        let amounts = self.tickets.iter().enumerate().filter_map(|(at, ticket)| Some((at, ticket.amount?)));
         Appendix {
             further_cards: self.further_cards.clone(),
             recipients: typed_recipient::for_link(&self.details.recipients),
             billing: self.details.billing.rest.clone(),
+            amounts: amounts.collect(),
         }
     }
 
     pub(super) fn with(mut self, appendix: Appendix) -> Basket {
         (self.further_cards, self.details.recipients) = (appendix.further_cards, appendix.recipients);
         self.details.billing.rest = appendix.billing;
+        for (at, amount) in appendix.amounts {
+            if let Some(ticket) = self.tickets.get_mut(at) {
+                ticket.amount = Some(amount);
+            }
+        }
         self
     }
 
@@ -265,6 +277,8 @@ impl Basket {
             section: ticket.section,
             seat: ticket.seat,
             ticket_type: price.ticket_type.clone(),
+            // A season ticket has the list price of each of its dates.
+            amount: (price.is_amount_chosen && !self.id.is_season()).then_some(price.list),
         });
         self.set_tickets(tickets.collect());
         self.codes.clone_from(&hold.codes);
@@ -287,7 +301,9 @@ impl Basket {
 
     pub fn lines(&self) -> Vec<api::HoldLine> {
         use api::hold_line::Line;
-        let groups = self.tickets.chunk_by(|a, b| a.section == b.section && a.ticket_type == b.ticket_type);
+        let groups = self
+            .tickets
+            .chunk_by(|a, b| (a.section, &a.ticket_type, a.amount) == (b.section, &b.ticket_type, b.amount));
         let line = |tickets: &[Ticket]| {
             let (section, count) = (tickets[0].section, tickets.len() as u32);
             let seats = tickets.iter().map(|ticket| Some(api::SeatRef { section, seat: ticket.seat? }));
@@ -296,7 +312,11 @@ impl Basket {
                     Some(seats) => Line::Seats(api::ChosenSeats { seats, ..Default::default() }),
                     None => Line::GeneralAdmission(api::GeneralAdmission { section, quantity: count }),
                 }),
-                tickets: vec![api::TicketCount { ticket_type: tickets[0].ticket_type.clone(), count }],
+                tickets: vec![api::TicketCount {
+                    ticket_type: tickets[0].ticket_type.clone(),
+                    count,
+                    amount: tickets[0].amount,
+                }],
             }
         };
         groups.map(line).collect()
@@ -342,7 +362,7 @@ mod tests {
 
     #[test]
     fn names_stay_with_their_seats_when_a_seat_is_added_before_them() {
-        let ticket = |seat| Ticket { section: 0, seat: Some(seat), ticket_type: String::new() };
+        let ticket = |seat| Ticket { section: 0, seat: Some(seat), ticket_type: String::new(), amount: None };
         let mut basket = Basket::default();
         basket.set_tickets([5, 6].map(ticket).into());
         basket.details.holders =

@@ -31,7 +31,7 @@ pub async fn apply(cx: &Context, basket: &mut Basket, held: HeldBasket) -> Resul
 
 /// Applies one part's changes with one call. Returns whether there were any.
 async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> Result<bool, Error> {
-    let mut wanted = edited(cx, basket);
+    let mut wanted = edited(cx, basket, held.price.decimals)?;
     if strands_companion(held, &wanted.tickets) {
         return Err(cx.invalid("checkout.companion_first"));
     }
@@ -54,7 +54,7 @@ async fn apply_to_part(cx: &Context, basket: &mut Basket, held: &HeldBasket) -> 
             Ok(_) => Ok(true),
             // A referral code may be a promo code too. This one is not, so make the other changes without it.
             Err(refusal) if is_referral && refusal.is("UNKNOWN_CODE") => {
-                wanted = edited(cx, basket);
+                wanted = edited(cx, basket, held.price.decimals)?;
                 if let Some(mut change) = request(cx, basket, &wanted, held, by_post) {
                     change.idempotency_key = cx.idempotency_key("change without code");
                     cx.call(change).await?;
@@ -125,13 +125,15 @@ async fn release_seat(cx: &Context, basket: &Basket, wanted: &Basket) -> Result<
     }
 }
 
-/// Returns a copy of the basket with the posted ticket types and removals. The last ticket cannot be removed.
-fn edited(cx: &Context, basket: &Basket) -> Basket {
+/// Returns a copy of the basket with the posted types, amounts and removals. The last ticket cannot be removed.
+fn edited(cx: &Context, basket: &Basket, decimals: u32) -> Result<Basket, Refusal> {
     let mut basket = basket.clone();
     for (at, ticket) in basket.tickets.iter_mut().enumerate() {
-        let field = format!("{}type{at}", basket.prefix);
-        if cx.has(&field) {
-            ticket.ticket_type = cx.value(&field).into();
+        let [field, amount] = ["type", "amount"].map(|name| format!("{}{name}{at}", basket.prefix));
+        if cx.has(&field) && cx.value(&field) != ticket.ticket_type {
+            (ticket.ticket_type, ticket.amount) = (cx.value(&field).into(), None);
+        } else if ticket.amount.is_some() && cx.has(&amount) {
+            ticket.amount = Some(cx.amount(&amount, decimals).ok_or_else(|| Refusal::new("AMOUNT_NOT_ALLOWED"))?);
         }
     }
     let removed = cx.number(&basket.field("remove")).map(|at| at as usize);
@@ -151,7 +153,7 @@ fn edited(cx: &Context, basket: &Basket) -> Basket {
         let (removed, codes) = (cx.value(&basket.field("remove_voucher")), basket.paying_codes());
         basket.set_paying_codes(codes.into_iter().filter(|code| code.trim() != removed));
     }
-    basket
+    Ok(basket)
 }
 
 /// One field takes promo codes, vouchers and gift cards, because buyers do not tell them apart.

@@ -34,6 +34,7 @@ pub async fn show(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &F
     let opt_in = crate::consents::checkbox(cx, &held.sale, basket.details.opt_in.as_deref()).await;
     let note = note(cx, basket, held).await?;
     let group = super::group::condition_notice(cx, held).await;
+    let extras = Box::pin(super::extras::offers(cx, basket, held)).await;
     let body = html! {
         @if basket.others.is_empty() { (ui::event_header(cx, &held.dated_event)) }
         form id="checkout" class="stack" method="post" action=(cx.url(basket.path(cx))) {
@@ -48,11 +49,13 @@ pub async fn show(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &F
             template id="not-sent" { (ui::notice(Tone::Danger, cx.t("checkout.not_sent"))) }
             div.split {
                 div.stack {
-                    @if basket.others.is_empty() {
-                        (form.tickets()) (form.other_events()) (form.contact(&opt_in)) (form.holders()) (form.questions()) (form.delivery())
+                    @if basket.others.is_empty() && held.is_donation() {
+                        (form.donation()) (extras) (form.contact(&opt_in)) (form.questions())
+                    } @else if basket.others.is_empty() {
+                        (form.tickets()) (form.other_events()) (extras) (form.contact(&opt_in)) (form.holders()) (form.questions()) (form.delivery())
                     } @else {
                         @for form in &forms { (form.part()) }
-                        (form.other_events()) (form.contact(&opt_in))
+                        (form.other_events()) (extras) (form.contact(&opt_in))
                     }
                     (form.providers())
                 }
@@ -106,8 +109,9 @@ impl Form<'_> {
             div.part.stack role="group" aria-label=(summary::title(cx, &held.dated_event)) {
                 (ui::event_header(cx, &held.dated_event))
                 @if let Some(trip) = &held.trip { p { b { (trip) } } }
-                (self.tickets()) (self.holders()) (self.questions())
-                @if super::limits::can_post(held) || held.sale.offer.rotating_code_only { (self.delivery()) }
+                @if held.is_donation() { (self.donation()) } @else { (self.tickets()) (self.holders()) }
+                (self.questions())
+                @if !held.is_donation() && (super::limits::can_post(held) || held.sale.offer.rotating_code_only) { (self.delivery()) }
             }
         }
     }
@@ -156,11 +160,7 @@ impl Form<'_> {
                             }
                         }
                         (self.update_button())
-                        @if !self.whole.others.is_empty() {
-                            button id=(basket.field("drop")) class="button quiet small" name="do" value=(basket.field("drop")) formnovalidate {
-                                (cx.t("basket.remove"))
-                            }
-                        }
+                        (self.drop_button())
                     }
                     (self.codes())
                 } @else {
@@ -170,6 +170,56 @@ impl Form<'_> {
                         }
                     }
                 }
+            }
+        }
+    }
+
+    fn donation(&self) -> Markup {
+        let Form { cx, basket, held, problems, .. } = *self;
+        html! {
+            section id=(basket.field("tickets")) class="card" data-live {
+                div.row.between {
+                    h2 { (cx.t("donation.item")) }
+                    span.price { (held.money(cx, held.price.total)) }
+                }
+                @for at in 0..basket.tickets.len() { (self.amount(at)) }
+                div.row { (self.update_button()) (self.drop_button()) }
+            }
+            (super::declaration::render(cx, basket, held, problems))
+        }
+    }
+
+    /// Renders the field for a price that the buyer chooses, or nothing if the ticket has a fixed one.
+    fn amount(&self, at: usize) -> Markup {
+        let Form { cx, basket, held, .. } = *self;
+        let (ticket, offer) = (&basket.tickets[at], &held.sale.offer);
+        let Some(amount) = ticket.amount else {
+            return html! {};
+        };
+        let kind = offer.ticket_types.iter().find(|it| it.ticket_type == ticket.ticket_type);
+        let hint = match (&offer.donation, kind.and_then(|it| it.pay_up_to)) {
+            (Some(terms), _) => crate::donations::range(cx, &held.sale, terms),
+            (None, Some(most)) => cx.tf("amount.hint", &[("most", &held.money(cx, most))]),
+            (None, None) => String::new(),
+        };
+        let field = basket.field(&format!("amount{at}"));
+        let value =
+            self.posted(&field).map_or_else(|| crate::format::decimal(amount, held.price.decimals), str::to_owned);
+        html! {
+            div.field {
+                label for=(field) { (cx.tf("amount.label", &[("currency", &held.price.currency)])) }
+                input id=(field) name=(field) value=(value) inputmode="decimal" autocomplete="off" maxlength="20"
+                    aria-describedby={ (field) "-note" } data-update;
+                small id={ (field) "-note" } { (hint) }
+            }
+        }
+    }
+
+    fn drop_button(&self) -> Markup {
+        let id = self.basket.field("drop");
+        html! {
+            @if !self.whole.others.is_empty() {
+                button id=(id) class="button quiet small" name="do" value=(id) formnovalidate { (self.cx.t("basket.remove")) }
             }
         }
     }
@@ -202,6 +252,7 @@ impl Form<'_> {
                 } @else {
                     span.muted { (self.type_name(current)) }
                 }
+                @if can_change { (self.amount(at)) }
             }
             @if can_change && basket.tickets.len() > 1 {
                 button.button.quiet name=(basket.field("remove")) value=(at) formnovalidate
@@ -321,7 +372,7 @@ impl Form<'_> {
                 (Field::email(cx, cx.t("checkout.email")).required().hint(hint).value(&email).error(problems.get("email")))
                 (self.privacy_note(held.sale.offer.contact_use.as_ref()))
                 div data-purchase=(basket.own_group(cx)) hidden[opt_in.0.is_empty()] { (opt_in) }
-                @if held.parts().any(|part| part.price.total > 0) {
+                @if held.parts().any(|part| part.price.total > 0 && !part.is_donation()) {
                     details id="billing" open[details.billing != Default::default()] {
                         summary { (cx.t("orders.invoice.wanted")) }
                         div.stack {

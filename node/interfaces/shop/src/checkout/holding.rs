@@ -328,7 +328,12 @@ async fn place_hold(
             plan.as_ref()?.seat(api::SeatRef { section, seat })?;
             Some(seat)
         };
-        Some(Ticket { section, seat, ticket_type: price.ticket_type })
+        Some(Ticket {
+            section,
+            seat,
+            ticket_type: price.ticket_type,
+            amount: price.is_amount_chosen.then_some(price.list),
+        })
     });
     basket.tickets = tickets.collect::<Option<_>>().unwrap_or_default();
     Ok(())

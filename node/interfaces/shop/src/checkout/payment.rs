@@ -285,7 +285,9 @@ fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut Form
         problems.add("email", cx.t("checkout.email_invalid"));
     }
     let mut billed = api::Contact::default();
-    if details.billing != Default::default()
+    // A donation has a receipt, and no invoice.
+    if !held.is_donation()
+        && details.billing != Default::default()
         && let Err(field) = details.billing.add_to(&mut billed)
     {
         problems.add(field, cx.t(&format!("orders.invalid.{field}")));
@@ -305,6 +307,7 @@ fn contact(cx: &Context, basket: &Basket, held: &HeldBasket, problems: &mut Form
         paper_to,
         opt_in: crate::consents::posted(cx),
         gift_card_recipients: recipients::check(cx, basket, held, problems),
+        tax_declaration: super::declaration::read(cx, basket, held, problems),
         answers: answers::questionnaire(cx, basket, held).check(cx, |field, error| problems.add(field, error)),
         ..billed
     }

@@ -92,7 +92,7 @@ impl HeldBasket {
         let (mut others, mut unreserved) = (std::mem::take(&mut self.others), BTreeMap::new());
         let parts = Vec::from_iter(basket.parts().zip(std::iter::once(&mut *self).chain(&mut others)));
         for (part, held) in parts {
-            if held.has_own_voucher() {
+            if held.has_own_voucher() || held.is_donation() {
                 continue;
             }
             (_, held.gift_cards) = apply_codes(cx, part, &codes, held.price.total).await?;
@@ -213,6 +213,10 @@ impl HeldBasket {
         self.credit > 0 && self.gift_cards.is_empty() && self.hold.basket.is_none()
     }
 
+    pub(crate) fn is_donation(&self) -> bool {
+        self.sale.offer.donation.is_some()
+    }
+
     pub fn due(&self) -> i64 {
         self.parts().map(|it| it.price.total - it.credit).sum()
     }
@@ -235,12 +239,21 @@ pub(crate) fn common_providers(parts: &[&HeldBasket]) -> Vec<api::ProviderOffer>
     let first = &parts[0].sale.offer;
     let mut providers = first.providers.clone();
     for offer in parts[1..].iter().map(|it| &it.sale.offer) {
-        providers.retain(|it| {
-            offer.providers.iter().any(|other| other.name == it.name)
-                && (it.name != BANK_TRANSFER || offer.transfer_terms_id == first.transfer_terms_id)
-        });
+        keep_shared_providers(&mut providers, first, offer);
     }
     providers
+}
+
+/// Keeps those of the `first` event's payment methods that can pay for another one too.
+pub(crate) fn keep_shared_providers(
+    providers: &mut Vec<api::ProviderOffer>,
+    first: &api::SaleOffer,
+    offer: &api::SaleOffer,
+) {
+    providers.retain(|it| {
+        offer.providers.iter().any(|other| other.name == it.name)
+            && (it.name != BANK_TRANSFER || offer.transfer_terms_id == first.transfer_terms_id)
+    });
 }
 
 /// Makes a part for a hold that no link describes.

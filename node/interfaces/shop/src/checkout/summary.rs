@@ -38,6 +38,9 @@ pub fn title(cx: &Context, event: &api::Event) -> String {
 
 /// Counts what one event's part of a basket holds.
 pub(crate) fn count(cx: &Context, held: &HeldBasket, count: usize) -> String {
+    if held.is_donation() {
+        return cx.t("donation.item").to_owned();
+    }
     cx.tn(if held.sale.offer.membership.is_some() { "members.count" } else { "checkout.tickets" }, count)
 }
 
@@ -129,7 +132,9 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
             late = terms::of_hold(cx, event.event_id, basket.id.hold_id()).await;
             &late
         };
-        if held.sale.offer.sells_gift_cards {
+        if held.is_donation() {
+            html! { p { (cx.t("donation.terms")) } }
+        } else if held.sale.offer.sells_gift_cards {
             terms::for_gift_card(cx, fetched, &event.time_zone)
         } else {
             terms::render(cx, event.event_id, fetched.as_ref(), &event.time_zone).await

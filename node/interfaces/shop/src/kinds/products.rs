@@ -274,7 +274,11 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
         let mut tickets = Vec::new();
         for Price { ticket_type, .. } in &product.prices {
             let field = product.field(ticket_type);
-            tickets.push(api::TicketCount { ticket_type: ticket_type.clone(), count: count(cx, &field)? });
+            tickets.push(api::TicketCount {
+                ticket_type: ticket_type.clone(),
+                count: count(cx, &field)?,
+                amount: None,
+            });
             valid_fields.insert(field);
         }
         let quantity: u32 = tickets.iter().map(|tickets| tickets.count).sum();

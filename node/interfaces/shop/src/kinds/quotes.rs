@@ -13,7 +13,7 @@ async fn quote_one(
 ) -> Result<i64, Refusal> {
     let lines = vec![api::QuoteLine {
         category: product.category,
-        tickets: Some(api::TicketCount { ticket_type: ticket_type.to_owned(), count: 1 }),
+        tickets: Some(api::TicketCount { ticket_type: ticket_type.to_owned(), count: 1, amount: None }),
         section: product.sections.first().copied(),
     }];
     let request = api::QuoteTicketsRequest {

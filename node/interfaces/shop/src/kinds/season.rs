@@ -104,7 +104,7 @@ fn party(picker: &PickerRequest) -> Result<Vec<api::TicketCount>, Error> {
     let (cx, mut party) = (&picker.cx, Vec::new());
     for (name, field, default) in types(picker) {
         let count = if cx.has(&field) { count(cx, &field)? } else { default };
-        party.extend((count > 0).then(|| api::TicketCount { ticket_type: name.to_owned(), count }));
+        party.extend((count > 0).then(|| api::TicketCount { ticket_type: name.to_owned(), count, amount: None }));
     }
     if !(1..=picker.tickets_max).contains(&party_size(&party)) {
         return Err(Error::Invalid(cx.tf("kinds.party_size", &[("n", &picker.tickets_max)])));

@@ -46,9 +46,12 @@ pub async fn page(cx: Context) -> Reply {
     let invoices = invoice::links(&cx, order.link, invoiced).await;
     let view = View { cx: &cx, order: &order, event: &event, path: cx.url(order.link.path(&cx)) };
     let has_tickets = !order.tickets.is_empty();
+    let is_donation = event.sale_kind() == api::SaleKind::Donations;
+    let donated = order.order.price.as_ref().filter(|_| is_donation && no_tickets_texts(&cx, &order.order).is_none());
     let is_new = has_tickets && cx.value("done") == "paid";
     let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
+        None if is_donation => cx.t("donation.thanks"),
         None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => cx.t("gift_card.yours"),
         None if order.details.tickets.iter().any(|it| it.membership.is_some()) => cx.t("members.yours"),
         None if is_new => cx.t("orders.thanks"),
@@ -76,6 +79,9 @@ pub async fn page(cx: Context) -> Reply {
                 (view.status())
                 (invitation(&cx, &order, &event).await)
                 (successors(&cx, &order).await)
+                @if let Some(price) = donated {
+                    (crate::donations::receipt(&cx, &event, &order.money(&cx, price.total), &order.contact))
+                }
                 (view.tickets())
                 @if order.details.has_linked_orders {
                     p.muted.no-print { (cx.t("kinds.later_linked")) " " a href=(cx.url("/orders")) { (cx.t("orders.title")) } }
@@ -401,7 +407,11 @@ impl View<'_> {
                 h2 { @if details.season_event_id == 0 { (cx.t("orders.summary")) } @else { (cx.t("orders.season_share")) } }
                 p.muted.small { (cx.tf("orders.placed", &[("date", &cx.date_time(order.order.placed_at_ms, &self.event.time_zone))])) }
                 dl.totals {
-                    (row(&cx.tn(items, price.tickets.len()), tickets))
+                    @if self.event.sale_kind() == api::SaleKind::Donations {
+                        (row(cx.t("donation.item"), tickets))
+                    } @else {
+                        (row(&cx.tn(items, price.tickets.len()), tickets))
+                    }
                     @for fee in &price.fees { (row(cx.name(self.event, &fee.name), fee.amount)) }
                     @if is_tax_added { (row(cx.t("orders.tax"), price.tax)) }
                     div.total { dt { (cx.t("orders.total")) } dd { (order.money(cx, price.total)) } }

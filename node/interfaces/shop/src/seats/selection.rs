@@ -36,15 +36,18 @@ pub async fn read(cx: &Context, sale: &Sale, choice: &Choice) -> Result<(Selecti
     let mut member_tickets_left = sale.viewer.as_ref().map_or(0, |it| it.tickets_left);
     for Part { category, count, line } in parts {
         let ticket_type = ticket_type(cx, sale, category).await?;
-        let mut tickets = Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count }));
+        let mut tickets =
+            Vec::from_iter(ticket_type.map(|ticket_type| api::TicketCount { ticket_type, count, amount: None }));
         // Seats beyond a member's allowance get the public type, if that is on sale.
         if let Some((own, public)) = member_and_public_price(sale, category) {
             let extra = count.saturating_sub(member_tickets_left);
             member_tickets_left -= count - extra;
             let counts = [(own, count - extra), (public, extra)].into_iter().filter(|(_, count)| *count > 0);
-            tickets = Vec::from_iter(
-                counts.map(|(price, count)| api::TicketCount { ticket_type: price.ticket_type.clone(), count }),
-            );
+            tickets = Vec::from_iter(counts.map(|(price, count)| api::TicketCount {
+                ticket_type: price.ticket_type.clone(),
+                count,
+                amount: None,
+            }));
             shown = shown.map(|total| total.saturating_add((public.total_most - own.total_most) * i64::from(extra)));
         }
         lines.push(api::HoldLine { line, tickets });
@@ -122,7 +125,7 @@ async fn ticket_type(cx: &Context, sale: &Sale, category: Option<u32>) -> Result
     // The price list does not say which type a code unlocks, so ask for a quote for each type in turn.
     for (tries, price) in (1..).zip(prices.map_or(&[][..], |category| &category.prices)) {
         sign_in::limit_client(cx, &CODE_QUOTES, sign_in::WHOLE_SHOP, 1)?;
-        let tickets = Some(api::TicketCount { ticket_type: price.ticket_type.clone(), count: 1 });
+        let tickets = Some(api::TicketCount { ticket_type: price.ticket_type.clone(), count: 1, amount: None });
         let request = api::QuoteTicketsRequest {
             event_id,
             lines: vec![api::QuoteLine { category: index as u32, tickets, section: None }],

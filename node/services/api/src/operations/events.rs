@@ -5,6 +5,7 @@ pub mod agents;
 pub mod box_office;
 pub mod catalogue;
 pub mod checklist;
+pub mod donations;
 pub mod forecast;
 pub mod gift_cards;
 pub mod hall_move;

@@ -39,6 +39,7 @@ pub struct Person {
     pub answers: Option<Vec<StoredAnswer>>,
     /// Set for the recipient of a gift card.
     pub greeting: Option<Greeting>,
+    pub tax_declaration: Option<TaxDeclaration>,
 }
 
 /// What the buyer of a gift card has chosen for its recipient.
@@ -47,6 +48,16 @@ pub struct Greeting {
     pub message: String,
     /// The earliest time of the email, in Unix milliseconds.
     pub sends_at_ms: u64,
+}
+
+/// A donor's declaration for the tax office, such as Gift Aid. It stays as it was made when the contact is corrected.
+#[derive(Clone, PartialEq, Eq)]
+pub struct TaxDeclaration {
+    pub name: String,
+    /// The donor's home address.
+    pub address: String,
+    /// The sentences that the donor accepted. They are never empty.
+    pub wording: String,
 }
 
 /// A box for an organiser's marketing that a buyer has ticked.
@@ -83,6 +94,7 @@ impl Person {
             opt_in: _,
             answers: _,
             greeting: _,
+            tax_declaration: _,
         } = self;
         [
             ("subject", subject),
@@ -107,6 +119,9 @@ impl Person {
     pub fn level(&self) -> u32 {
         if self.greeting.is_some() {
             return Feature::GiftCardRecipients.level();
+        }
+        if self.tax_declaration.is_some() {
+            return Feature::Donations.level();
         }
         let has_only_old_fields = self.fields()[LEVEL_2_FIELDS..].iter().all(|(_, text)| text.is_empty())
             && self.billing.is_empty()
@@ -147,7 +162,10 @@ impl Person {
         });
         let message = self.greeting.iter().filter(|it| !it.message.is_empty());
         let message = message.map(|it| ("gift_card_message".to_owned(), it.message.clone()));
-        texts.chain(opt_in).chain(answers).chain(message).collect()
+        let declaration = self.tax_declaration.iter().map(|TaxDeclaration { name, address, wording }| {
+            ("tax_declaration".to_owned(), format!("{name}, {address}: {wording}"))
+        });
+        texts.chain(opt_in).chain(answers).chain(message).chain(declaration).collect()
     }
 
     /// Returns the words by which the order search finds the person.
@@ -187,6 +205,11 @@ impl Person {
             opt_in: self.opt_in.as_ref().map(|_| OptIn { organiser: String::new(), wording: STARS.into() }),
             answers: self.answers.as_ref().map(|all| all.iter().map(mask_answer).collect()),
             greeting: self.greeting.as_ref().map(|it| Greeting { message: hide(&it.message), ..*it }),
+            tax_declaration: self.tax_declaration.as_ref().map(|it| TaxDeclaration {
+                name: mask(&it.name, 1, 0),
+                address: hide(&it.address),
+                wording: it.wording.clone(),
+            }),
         }
     }
 
@@ -216,8 +239,13 @@ impl Person {
         for text in texts.into_iter().take(count) {
             text.put(&mut bytes);
         }
-        if !self.billing.is_empty() {
+        if !self.billing.is_empty() || self.tax_declaration.is_some() {
             for (_, text) in self.billing.fields() {
+                text.put(&mut bytes);
+            }
+        }
+        if let Some(TaxDeclaration { name, address, wording }) = &self.tax_declaration {
+            for text in [wording, name, address] {
                 text.put(&mut bytes);
             }
         }
@@ -246,7 +274,14 @@ impl Person {
             vat_number: next().unwrap_or_default(),
             ..note::decode(next().unwrap_or_default())
         };
-        Some(Person { billing: Billing::take(&mut bytes), ..person })
+        let billing = Billing::take(&mut bytes);
+        let mut next = || String::take(&mut bytes);
+        // Padding reads as an empty wording.
+        let tax_declaration = match next().filter(|wording| !wording.is_empty()) {
+            Some(wording) => Some(TaxDeclaration { name: next()?, address: next()?, wording }),
+            None => None,
+        };
+        Some(Person { billing, tax_declaration, ..person })
     }
 }
 
@@ -284,6 +319,18 @@ mod tests {
         let masked: Vec<_> = person.masked().non_empty_fields();
         let names = ["vat_number", "billing.street", "billing.reference"];
         assert_eq!(masked, names.map(|name| (name.to_owned(), STARS.to_owned())));
+    }
+
+    #[test]
+    fn tax_declaration_is_stored_beside_an_opt_in_and_is_exported_and_masked() {
+        let declaration = TaxDeclaration { name: "Ada".into(), address: "1 Row".into(), wording: "I pay tax.".into() };
+        let opt_in = Some(OptIn { organiser: "globe".into(), wording: "News".into() });
+        let person = Person { opt_in, tax_declaration: Some(declaration), ..Person::default() };
+        assert!(Person::from_bytes(&[person.to_bytes(), vec![0; 16]].concat()) == Some(person.clone()));
+        for (person, text) in [(person.masked(), "A***, ***: I pay tax."), (person, "Ada, 1 Row: I pay tax.")] {
+            let fields: Vec<_> = person.non_empty_fields();
+            assert_eq!(fields.last(), Some(&("tax_declaration".to_owned(), text.to_owned())));
+        }
     }
 
     #[test]

@@ -52,6 +52,8 @@ struct NewTicketType {
     id: String,
     /// A display name, or one for each language.
     name: Option<Value>,
+    /// Lets the buyer choose the price, from the list price up to this amount.
+    pay_up_to: Option<String>,
 }
 
 /// A new product, or changes to the one with `id`. The fields are those of a listed product.
@@ -222,10 +224,14 @@ impl ProductEdits {
             }
         }
         let mut added = Vec::new();
-        for NewTicketType { id, name } in &self.types {
+        for NewTicketType { id, name, pay_up_to } in &self.types {
             let rows = as_list(&mut draft.prices["type"]);
             if rows.iter().all(|row| row["id"] != *id) {
-                rows.push(json!({ "id": id, "name": name.clone().unwrap_or(json!(id)) }));
+                let mut row = json!({ "id": id, "name": name.clone().unwrap_or(json!(id)) });
+                if let Some(most) = pay_up_to {
+                    row["pay_up_to"] = json!(most);
+                }
+                rows.push(row);
                 added.push(id.as_str());
             }
         }

@@ -62,6 +62,8 @@ struct CounterLine {
     sections: Vec<u32>,
     /// Defaults to the first ticket type in the price list.
     ticket_type: String,
+    /// The price of each ticket in minor units, if the buyer chooses it. Defaults to the list price.
+    amount: Option<i64>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -193,8 +195,9 @@ impl CounterLine {
                 );
             }
         };
+        let is_default = self.ticket_type.is_empty() && self.amount.is_none();
         let tickets =
-            (!self.ticket_type.is_empty()).then_some(pb::TicketCount { ticket_type: self.ticket_type, count });
+            (!is_default).then_some(pb::TicketCount { ticket_type: self.ticket_type, count, amount: self.amount });
         Ok(pb::HoldLine { line: Some(line), tickets: tickets.into_iter().collect() })
     }
 }

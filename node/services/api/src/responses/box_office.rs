@@ -69,6 +69,8 @@ pub struct CartTicket {
     pub ticket_type: String,
     /// The list price.
     pub list: i64,
+    /// Whether the buyer chooses the price of this type. `list` is then the chosen amount.
+    pub is_amount_chosen: bool,
     /// The discount from each rule.
     pub off: Vec<NamedAmount>,
     pub price: i64,
@@ -83,6 +85,16 @@ pub struct Tariff {
     pub types: Vec<TariffType>,
     /// Prices by category, then by ticket type. Null means that the type is not sold there.
     pub prices: Vec<Vec<Option<i64>>>,
+    /// Set if the sale takes donations.
+    pub donation: Option<crate::donations::DonationTerms>,
+    /// The other sales of the organiser that the counter offers beside this one.
+    pub extras: Vec<TariffExtra>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct TariffExtra {
+    pub event_id: u64,
+    pub name: String,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -92,6 +104,8 @@ pub struct TariffType {
     pub names: std::collections::BTreeMap<String, String>,
     /// Whether the type requires a promo code, a membership or a specific channel.
     pub restricted: bool,
+    /// If set, the buyer chooses the price, from the list price up to this.
+    pub pay_up_to: Option<i64>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -149,6 +163,7 @@ impl From<pb::Price> for CartPrice {
         let ticket = |ticket: pb::TicketPrice| CartTicket {
             ticket_type: ticket.ticket_type,
             list: ticket.list,
+            is_amount_chosen: ticket.is_amount_chosen,
             off: parts(ticket.off),
             price: ticket.price,
         };

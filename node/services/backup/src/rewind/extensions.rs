@@ -34,6 +34,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         invoices: _,
         // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
         gift_cards,
+        // Undone with the price list that they depend on.
+        donations,
         // Undone, and reinstated with the contacts that they describe.
         corrections: _,
         organiser,
@@ -92,6 +94,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         own.note.clone_from(&later.note);
     }
     undone.record_if_changed("online link", *online != last.online);
+    undone.list_and_pause("donation terms", *donations != last.donations);
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
@@ -230,6 +233,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         sellers: last.sellers,
         erased_buyers: None,
         clock_offsets: last.clock_offsets,
+        donations: last.donations,
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
@@ -280,6 +284,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         directory_entry: _,
         erased_buyers: _,
         clock_offsets,
+        donations: _,
     } = recorded;
     if let Some(references) = references {
         merged.reinstate_references(references, changed);

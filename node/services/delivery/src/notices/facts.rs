@@ -65,6 +65,8 @@ pub struct Facts {
     pub card_giver: String,
     /// Whether the order's voucher is a gift card, which can be spent in other events.
     pub uses_gift_card: bool,
+    /// A donation has a receipt instead of tickets.
+    pub is_donation: bool,
     /// The code of the card that was issued for the order's refunds.
     pub refund_card: Option<String>,
     /// Whether the order has moved to another hall.
@@ -408,6 +410,7 @@ impl Facts {
             self.gift_card_currency.clone_from(&priced.price_list.list.currency);
         }
         self.uses_gift_card = sale.uses_gift_card(order.id);
+        self.is_donation = sale.donation_terms().is_some();
         self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|(code, _)| code);
         let all_count = tickets.len();
         let refund_until_ms = match sale.after_sale_header().status {

@@ -63,6 +63,7 @@ impl Writer<'_> {
     pub(super) fn pdf(&self, in_body: &[NoticeTicket]) -> Vec<u8> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
+            || self.facts.is_donation
             || self.context.key.is_none()
             || self.facts.is_rotating_only
         {

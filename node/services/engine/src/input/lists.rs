@@ -50,7 +50,7 @@ impl CommandBuffers {
             };
             let field = format!("lines[{index}].tickets");
             let start = self.options.tickets.len();
-            read_types(&line.tickets, &field, &mut self.options.tickets, violations);
+            read_types(&line.tickets, &field, &mut self.options, violations);
             let types = &self.options.tickets[start..];
             let tickets: u32 = types.iter().map(|it| u32::from(it.count)).sum();
             if tickets == 0 {
@@ -124,14 +124,15 @@ impl CommandBuffers {
     }
 }
 
-/// Reads ticket types with their counts, which may be 0.
-pub fn read_types(tickets: &[TicketCount], field: &str, choices: &mut Vec<TicketChoice>, violations: &mut Violations) {
-    for TicketCount { ticket_type, count } in tickets {
+/// Reads ticket types with their amounts and their counts, which may be 0.
+pub fn read_types(tickets: &[TicketCount], field: &str, options: &mut PurchaseOptions, violations: &mut Violations) {
+    for TicketCount { ticket_type, count, amount } in tickets {
         let count = match *count {
             0 => 0,
             count => violations.quantity(field, count),
         };
-        choices.push(TicketChoice { kind: read_name(field, ticket_type, violations), count });
+        options.tickets.push(TicketChoice { kind: read_name(field, ticket_type, violations), count });
+        options.choose_amount(*amount);
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use onsale_api::privacy::{Billing, OptIn, Person};
+use onsale_api::privacy::{Billing, OptIn, Person, TaxDeclaration};
 use onsale_core::check_in::normalize_name;
 use onsale_core::ids::SaleId;
 use onsale_domain::command::Command;
@@ -98,6 +98,7 @@ impl Violations {
             opt_in,
             answers,
             gift_card_recipients,
+            tax_declaration,
         } = contact;
         if !gift_card_recipients.is_empty() {
             self.add(&format!("{field}.gift_card_recipients"), "are accepted only with a payment");
@@ -114,6 +115,7 @@ impl Violations {
                 self.add(&format!("{field}.opt_in"), reason);
             }
         }
+        let tax_declaration = tax_declaration.as_ref().map(|it| self.tax_declaration(field, it));
         let joined = |address: &str| address.lines().collect::<Vec<_>>().join(", ");
         let billing = billing.as_ref().map(|it| self.billing(&format!("{field}.billing"), it)).unwrap_or_default();
         let invoice_to = if billing.is_empty() { joined(invoice_to) } else { billing.on_one_line() };
@@ -134,6 +136,7 @@ impl Violations {
             opt_in: opt_in.as_ref().map(|it| OptIn { organiser: it.organiser.clone(), wording: it.wording.clone() }),
             answers: None,
             greeting: None,
+            tax_declaration,
         }
     }
 
@@ -151,6 +154,20 @@ impl Violations {
             self.add(&format!("{field}.street"), "must not be empty");
         }
         billing
+    }
+
+    fn tax_declaration(&mut self, contact: &str, declaration: &pb::TaxDeclaration) -> TaxDeclaration {
+        let field = format!("{contact}.tax_declaration");
+        let address = Vec::from_iter(declaration.address.lines()).join(", ");
+        let name = self.text_line(&format!("{field}.name"), &declaration.name);
+        let address = self.text_line(&format!("{field}.address"), &address);
+        let wording = declaration.wording.trim().to_owned();
+        if [&name, &address, &wording].iter().any(|text| text.is_empty()) {
+            self.add(&field, "must have a name, an address and a wording");
+        } else if wording.len() > WORDING_BYTES_MAX || wording.contains(onsale_units::text::is_forbidden) {
+            self.add(&format!("{field}.wording"), format!("must be one line of at most {WORDING_BYTES_MAX} bytes"));
+        }
+        TaxDeclaration { name, address, wording }
     }
 
     /// Reads a contact whose only purpose is to be notified. Without an email address, the phone number must be valid.

@@ -40,6 +40,8 @@ pub(super) fn describe(
         };
         let ticket = index.and_then(|it| tickets.get(it));
         let (kind, days) = match sale.kind() {
+            // A donation sells nothing, so it is never invoiced.
+            SaleKind::Donations => return None,
             SaleKind::GiftCards => (SoldKind::GiftCard, None),
             SaleKind::Membership => (SoldKind::Membership, card_days(sale, ticket)),
             SaleKind::Event => {

@@ -60,7 +60,8 @@ fn hash_list(list: &List, words: &mut WordHasher) {
     let rounds_per_ticket = *per == TaxRoundingLevel::Ticket;
     words.add_all(&[*included, rounds_per_ticket, *round == TaxRounding::Down].map(u64::from));
     hash_all(types, words, |kind, words| {
-        let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience } = kind;
+        let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience, pay_up_to } = kind;
+        hash_unless_default(pay_up_to, words);
         hash_text(id, words);
         hash_all(names, words, |(language, name), words| {
             hash_text(language, words);

@@ -37,6 +37,7 @@ console-audit-action-customers-separate = Customers separated
 console-audit-action-debts = Debt marked as paid
 console-audit-action-discrepancies = Discrepancy
 console-audit-action-dump = Dump of the sale
+console-audit-action-donation-terms = Donation terms
 console-audit-action-events = Event
 console-audit-action-events-from-products = Event created
 console-audit-action-events-new = Event created

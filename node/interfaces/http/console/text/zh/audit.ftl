@@ -37,6 +37,7 @@ console-audit-action-customers-separate = 拆分客户
 console-audit-action-debts = 标记欠款已付
 console-audit-action-discrepancies = 不一致记录
 console-audit-action-dump = 销售转储
+console-audit-action-donation-terms = 捐款设置
 console-audit-action-events = 活动
 console-audit-action-events-from-products = 创建活动
 console-audit-action-events-new = 创建活动

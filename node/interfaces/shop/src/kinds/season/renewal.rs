@@ -105,7 +105,7 @@ fn lines(cx: &Context, plan: &Plan, places: &[api::RenewalPlace]) -> Vec<api::Ho
             let area = plan.seat(seat_of(place)).is_none().then_some(place.section);
             let (seats, tickets) = groups.entry(area).or_default();
             seats.push(seat_of(place));
-            tickets.push(api::TicketCount { ticket_type, count: 1 });
+            tickets.push(api::TicketCount { ticket_type, count: 1, amount: None });
         }
     }
     Vec::from_iter(groups.into_iter().map(|(area, (seats, tickets))| {
