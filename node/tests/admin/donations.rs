@@ -70,8 +70,12 @@ fn donation_has_a_chosen_amount_a_receipt_and_a_declaration_but_no_ticket() {
     let order_id = node.order(request);
     let declaration =
         pb::TaxDeclaration { name: "Ada Byron".into(), address: "1 Row\nN1 1AA".into(), wording: WORDING.into() };
-    let contact =
-        pb::Contact { mail: "ada@buyer.example".into(), tax_declaration: Some(declaration), ..Default::default() };
+    let contact = pb::Contact {
+        mail: "ada@buyer.example".into(),
+        invoice_to: "1 Row".into(),
+        tax_declaration: Some(declaration),
+        ..Default::default()
+    };
     let describe = pb::DescribeOrderRequest {
         event_id: fund,
         idempotency_key: id(),
@@ -82,6 +86,9 @@ fn donation_has_a_chosen_amount_a_receipt_and_a_declaration_but_no_ticket() {
     node.shop_send("describe_order", describe).unwrap();
     let receipt = email_with(node, fund, "Thank you for your donation");
     assert!(receipt.contains("12.34") && receipt.contains(WORDING), "{receipt}");
+    let request = pb::GetInvoicesRequest { event_id: fund, order_id: order_id.clone(), ..Default::default() };
+    let billed: pb::GetInvoicesResponse = node.shop_rpc("get_invoices", request).unwrap();
+    assert!(billed.invoices.is_empty());
     let request = pb::GetTicketsRequest { event_id: fund, order_id, ..Default::default() };
     let issued: pb::GetTicketsResponse = node.shop_rpc("get_tickets", request).unwrap();
     assert!(issued.tickets.is_empty());

@@ -101,7 +101,8 @@ impl Sale {
         let filed = self.filed_invoices(order);
         if filed.is_empty() && self.invoices(order).is_empty() {
             // A lapsed transfer counts too, because a leader may have failed just after filing its invoice.
-            return !self.extensions.invoices.contains_key(&order)
+            return self.is_invoiced()
+                && !self.extensions.invoices.contains_key(&order)
                 && self.contacts().billed_checkout(order).is_some_and(|(hold, _)| {
                     self.commitments().awaited_basket(hold) == Some(order)
                         || self.payment(order).is_some_and(|it| it.transfer().is_some())
@@ -161,7 +162,8 @@ impl Sale {
     fn advance_drafts(&self, order: OrderId, filed: &[Arc<Document>]) -> Vec<Draft> {
         let wanted = self.contacts().billed_checkout(order).filter(|(hold, _)| {
             let is_awaited = self.payment(order).is_some_and(|it| it.is_processing() && it.transfer().is_some());
-            filed.len() < UNPAID_DOCUMENTS_MAX
+            self.is_invoiced()
+                && filed.len() < UNPAID_DOCUMENTS_MAX
                 && (is_awaited || self.commitments().awaited_basket(*hold) == Some(order))
         });
         let mut drafts = Vec::new();

@@ -56,9 +56,15 @@ impl Sale {
         })
     }
 
+    /// A donation sells nothing, so it has a receipt and no invoice, even if its contact has a billing address.
+    pub(crate) fn is_invoiced(&self) -> bool {
+        self.donation_terms().is_none()
+    }
+
     /// Marks an order so that its invoice is updated when the command ends. Call this before changing the order.
     pub(crate) fn mark_for_invoicing(&mut self, order: OrderId) {
-        if !self.has(Feature::StoredInvoices) || self.after_sale.to_invoice.contains_key(&order) {
+        if !self.has(Feature::StoredInvoices) || !self.is_invoiced() || self.after_sale.to_invoice.contains_key(&order)
+        {
             return;
         }
         self.checks_passed = true;

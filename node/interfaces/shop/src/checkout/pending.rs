@@ -63,7 +63,7 @@ pub async fn show(
         has_moved |= until_ms.is_some();
     }
     let mut invoices = html! {};
-    if transfer.is_some() {
+    if transfer.is_some() && !held.parts().all(HeldBasket::is_donation) {
         let event_ids = Vec::from_iter(basket.parts().map(|part| part.id.event_id));
         invoices = orders::advance_card(cx, &order, event_ids).await;
     }
