@@ -128,6 +128,11 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let price = sale.price_of_order(order.id).map(|priced| {
         let types = &priced.price_list.list.types;
         let kinds = priced.price.tickets.iter().filter_map(|ticket| types.get(usize::from(ticket.kind)));
+        let chosen = kinds.clone().zip(priced.price.list_prices());
+        let mut amounts = Vec::from_iter(chosen.map(|(kind, amount)| kind.pay_up_to.and(Some(amount))));
+        if amounts.iter().all(Option::is_none) {
+            amounts.clear();
+        }
         let payment = sale.payment(order.id);
         let provider = payment.and_then(|payment| {
             // `elsewhere` is set if another provider than the payment's own collected the charge.
@@ -138,6 +143,7 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
             total: priced.price.total,
             currency: priced.price_list.list.currency.clone(),
             ticket_types: kinds.map(|kind| kind.id.clone()).collect(),
+            amounts,
             codes: Vec::new(),
             member: String::new(),
             provider,

@@ -99,6 +99,9 @@ pub struct ReinstatedPrice {
     /// The type of each ticket, in seat order.
     #[serde(default)]
     pub ticket_types: Vec<String>,
+    /// The price that the buyer chose for each of `ticket_types`, in minor units. Null means the list price.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub amounts: Vec<Option<i64>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -187,11 +190,18 @@ impl Reinstate {
             _ => return invalid("trip: must be two stops"),
         }
         if let Some(price) = &self.price {
-            for group in price.ticket_types.chunk_by(|a, b| a == b) {
+            if price.amounts.len() > price.ticket_types.len() {
+                return invalid("price.amounts: must not be longer than price.ticket_types");
+            }
+            let amounts = price.amounts.iter().copied().chain(std::iter::repeat(None));
+            let tickets = Vec::from_iter(price.ticket_types.iter().zip(amounts));
+            for group in tickets.chunk_by(|a, b| a == b) {
+                let (ticket_type, amount) = group[0];
                 options.tickets.push(TicketChoice {
-                    kind: short_string("price.ticket_types", &group[0])?,
+                    kind: short_string("price.ticket_types", ticket_type)?,
                     count: u16::try_from(group.len()).unwrap_or(u16::MAX),
                 });
+                options.choose_amount(amount);
             }
             let codes = price.codes.iter().map(|code| short_string("price.codes", code));
             options.codes = codes.collect::<Result<_, _>>()?;
