@@ -374,9 +374,9 @@ impl List {
             && matches!(&self.types[..], [only] if only.tax_ppm == 0 && only.pay_up_to.is_some())
     }
 
-    /// Tax is due when a card is spent, not when it is sold.
+    /// Tax is due when a card is spent, not when it is sold. A card is worth its list price, so nobody may pay more.
     pub fn suits_gift_cards(&self) -> bool {
-        self.types.iter().all(|it| it.tax_ppm == 0)
+        self.types.iter().all(|it| it.tax_ppm == 0 && it.pay_up_to.is_none())
     }
 }
 
