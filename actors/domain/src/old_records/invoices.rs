@@ -27,7 +27,7 @@ impl Sale {
         if let Some(first) = self.invoices(order).first() {
             return (first.kind == InvoiceKind::CarriedOver).then(|| first.clone());
         }
-        let customer = self.after_sale_record(order)?.contact?;
+        let customer = self.after_sale_record(order)?.contact.filter(|_| self.is_invoiced())?;
         // The contact's invoice address may have been erased since, so also look for a request in the outbox.
         let contact = self.contact(order);
         let is_invoiced =
