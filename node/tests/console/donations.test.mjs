@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
 import { Cluster } from "../shop/cluster.mjs";
+import { until } from "../support/program.mjs";
 import { go, inspect, picture, press, tab } from "./browser.mjs";
 
 const EMAIL = "ada@example.org";
@@ -68,7 +69,7 @@ test("a donation is given alone, with a ticket and at the counter", async (t) =>
   await picture(buyer, "donations-checkout");
   await buyer.click(`button[name=extra][value="${fund}:500"]`);
   await pay(buyer, /47\.00/);
-  await cluster.email(EMAIL, /donation of €5\.00/);
+  const receipt = await cluster.email(EMAIL, /donation of €5\.00/);
 
   const download = page.waitForEvent("download");
   await press(page, "Export declarations");
@@ -81,4 +82,15 @@ test("a donation is given alone, with a ticket and at the counter", async (t) =>
   await press(page, "€10.00");
   await page.locator(".sell-lines input").waitFor();
   assert.equal(await page.inputValue(".sell-lines input"), "10.00");
+
+  // The ticket and the donation share one payment, of which a cancellation refunds only the ticket.
+  await cluster.call("POST", `/v1/events/${show}/cancel`, { name: "Evening" });
+  await until("the ticket is refunded", async () => {
+    const progress = await cluster.call("GET", `/v1/events/${show}/returns`);
+    return progress.returned_tickets === 1 && progress.orders_to_go + progress.refunds_under_way === 0;
+  });
+  const kept = await cluster.call("GET", `/v1/events/${fund}/returns`);
+  assert.deepEqual([kept.fate, kept.returned_tickets, kept.refunds_under_way], ["as planned", 0, 0]);
+  await buyer.goto(receipt.links.find((link) => link.includes("/o/")));
+  assert.match(await buyer.innerText("#donation"), /received your donation of €5\.00/);
 });
