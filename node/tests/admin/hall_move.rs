@@ -90,3 +90,23 @@ fn moved_date_refuses_the_plan_of_the_hall_that_it_left() {
     plan["name"] = node.get(&format!("{path}/products"))["hall"].take();
     assert_eq!(revise(&plan).json()["applied"], true);
 }
+
+#[test]
+fn listing_never_keeps_a_city_that_the_new_address_contradicts() {
+    let node = TestNode::start();
+    let plan = sketch(&["name = 'Stalls'; rows = 1; seats = 4"]);
+    let event = node.post("/v1/events?name=Aida&venue=Opera&test_mode=true", &plan.to_string())["event_id"].take();
+    let path = format!("/v1/events/{event}");
+    let moves = [
+        ("1 Main Street", Some("Berlin"), "Berlin"),
+        ("2 Side Street, 10115 berlin", None, "Berlin"),
+        ("9 Hill Road, Potsdam", None, ""),
+    ];
+    for (version, (address, city, expected)) in moves.into_iter().enumerate() {
+        let venue = format!("Hall {version}");
+        let request =
+            json!({ "plan": plan, "venue": venue, "address": address, "city": city, "plan_version": version });
+        node.post(&format!("{path}/plan/moves"), &request.to_string());
+        assert_eq!(node.get(&format!("{path}/listing"))["city"], expected);
+    }
+}

@@ -18,9 +18,11 @@ use onsale_domain::Sale;
 use onsale_domain::administration::plan::reseating::{Obstacle, Party, TicketMoves};
 use onsale_domain::packages::seasons::renewal;
 use onsale_engine::seat_names::place_name;
+use onsale_log::v1::PutListing;
 use onsale_plan::revision::Wanted;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::message;
+use onsale_units::text::fold;
 
 use self::matching::Matching;
 use crate::EventAdmin;
@@ -65,6 +67,7 @@ impl EventAdmin {
         let (policy, prices, plan_state, blocked_count, last_request, directory_version) = read.await?;
         let is_retry = key != IdempotencyKey::NONE && last_request == Some(key.0);
         if !request.preview && is_retry {
+            self.move_city(event_id, request.city.as_deref(), &request.address).await?;
             return self.completed_move(event_id, current.version).await;
         }
 
@@ -118,6 +121,9 @@ impl EventAdmin {
                 return Err(Problem::new(Reason::Conflict, reason).permanent().into());
             }
             let revised = Box::pin(self.finish_revision(event_id, Some(key), prepared)).await?;
+            self.move_city(event_id, request.city.as_deref(), &request.address)
+                .await
+                .map_err(onsale_admin::commands::retry_with_same_key(key))?;
             let mut done = self
                 .completed_move(event_id, revised.plan_version)
                 .await
@@ -162,6 +168,19 @@ impl EventAdmin {
             warnings: Vec::from_iter(self.silence_warning(event_id).await?),
             ..HallMove::default()
         })
+    }
+
+    /// Gives the listing the new venue's city. Without one, it drops a city that the new address contradicts.
+    async fn move_city(&self, event_id: SaleId, city: Option<&str>, address: &str) -> Answer<()> {
+        let stored = self.node.map().listings.get(&event_id.0).map(|it| PutListing::clone(&it.0));
+        let mut listing = stored.unwrap_or_else(|| PutListing { sale_id: event_id.0, ..PutListing::default() });
+        let is_kept = address.trim().is_empty() || fold(address).contains(&fold(&listing.city));
+        let city = city.unwrap_or(if is_kept { &listing.city } else { "" }).trim().to_owned();
+        if city != listing.city {
+            listing.city = city;
+            Box::pin(self.put_listing(listing)).await?;
+        }
+        Ok(())
     }
 }
 

@@ -25,6 +25,8 @@ pub struct MoveToHall {
     pub venue: String,
     /// The new venue's postal address. It replaces the old one, even if it is empty.
     pub address: String,
+    /// The new venue's city. By default, the listing loses its city if the new address does not name it.
+    pub city: Option<String>,
     /// The deadline for full refunds. The default is the event's start, or 14 days if that is not in the future.
     pub refund_until: Option<String>,
     /// For each category of the new hall, the event's category as which it is sold. The default has the same name, or
@@ -157,6 +159,7 @@ impl MoveToHall {
     /// Validates the request, and returns what it changes in the event's description.
     pub fn change(&self) -> Result<EventChange, Problem> {
         crate::requests::require_text("venue", &self.venue)?;
+        crate::requests::validate_text("city", self.city.as_deref().unwrap_or_default())?;
         if !self.preview && self.plan_version.is_none() {
             let reason = "plan_version: is required to confirm a move. Take it from a preview";
             return Err(Problem::bad_request(reason));

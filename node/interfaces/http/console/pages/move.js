@@ -36,6 +36,7 @@ export async function open(page) {
     field(t("move.hall"), hall),
     field(t("move.venue"), venue),
     input(t("move.address"), "address"),
+    input(t("event.city"), "city"),
     input(t("move.refund"), "refund_until", { type: "datetime-local" }, t("move.refund.hint")),
   );
   const details = form(fields, [submit(t("move.propose")), toHalls], propose);
@@ -48,8 +49,8 @@ export async function open(page) {
      * @param {string} [key]
      */
     const post = (more, key) => {
-      const { venue, address, refund_until } = values(details);
-      const body = { ...options, venue, address, refund_until: refund_until || null, ...more };
+      const { venue, address, city, refund_until } = values(details);
+      const body = { ...options, venue, address, city: city || null, refund_until: refund_until || null, ...more };
       return send("POST", `${page.path}/plan/moves`, body, key);
     };
     let proposal = await post({ preview: true });
