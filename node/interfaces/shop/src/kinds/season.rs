@@ -46,6 +46,13 @@ pub async fn page(cx: Context) -> Reply {
             };
             return picker.show(notices, &title, None, body).await;
         }
+    } else if picker.sale.offer.types_open_at_ms > 0 && picker.codes().is_empty() && !cx.is_post() {
+        let opening = cx.tf_time("kinds.on_sale_from", picker.sale.offer.types_open_at_ms, picker.zone());
+        let body = html! {
+            (dates.list(&cx, &name))
+            @if picker.sale.offer.takes_codes { (party_form(&picker)) }
+        };
+        return picker.show(ui::notice(Tone::Info, &opening), &title, None, body).await;
     }
     let (party, mut problem) = match party(&picker) {
         Ok(party) => (party, None),

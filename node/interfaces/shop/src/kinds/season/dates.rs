@@ -43,6 +43,8 @@ impl Dates {
         });
         let responses = try_join_all(Vec::from_iter(reads)).await?;
         let mut offer = responses[0].offer.clone().unwrap_or_default();
+        let offers = responses.iter().flat_map(|it| &it.offer);
+        offer.types_open_at_ms = offers.map(|it| it.types_open_at_ms).max().unwrap_or(0);
         // Ticket types for season tickets replace those for single dates.
         if offer.ticket_types.iter().any(|it| it.is_for_members) {
             offer.ticket_types.retain(|it| it.is_for_members);
