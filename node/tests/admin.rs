@@ -20,6 +20,7 @@ mod counter;
 mod counter_refunds;
 mod customers;
 mod defaults;
+mod descriptions;
 mod donations;
 mod examples;
 mod fair_room;

@@ -145,6 +145,7 @@ features! {
     5 LateSales "If an event's end is only assumed, only the counter sells from 15 minutes after its start.";
     5 DepartedTrips "Only the counter sells a trip after its scheduled departure.";
     5 LocalStopTimes "A line's stops keep their clock times on the nights when the clocks change, and can have time zones.";
+    5 ChangedTickets "Buyers are told of their tickets' new times and seat labels, a complete group, a failed exchange and a cancelled reservation.";
     5 Presale "A price list can have a presale, which holds back every public ticket type and season tickets.";
     5 AddOnDoors "An add-on's own door admits only the tickets whose entry rules name it.";
     5 EmptyConditions "An empty condition in a stored price list, such as `codes = []`, matches nobody.";

@@ -78,9 +78,14 @@ pub struct Product<'a> {
 impl Product<'_> {
     /// Returns the first and the last time of entry. 0 is an open end.
     pub fn validity(&self) -> (u64, u64) {
-        let from_ms = self.periods.first().map_or(0, |(from_ms, _)| *from_ms);
-        let ends = self.periods.iter().map(|(_, until_ms)| *until_ms);
-        // An open end is later than any other.
-        (from_ms, ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0))
+        validity_of(&self.periods)
     }
+}
+
+/// Returns the first start and the last end of some entry periods. 0 is an open end.
+pub fn validity_of(periods: &BTreeSet<(u64, u64)>) -> (u64, u64) {
+    let from_ms = periods.first().map_or(0, |(from_ms, _)| *from_ms);
+    let ends = periods.iter().map(|(_, until_ms)| *until_ms);
+    // An open end is later than any other.
+    (from_ms, ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0))
 }

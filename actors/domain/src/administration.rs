@@ -4,6 +4,7 @@
 mod adopt_records;
 mod cancel_event;
 mod change_memberships;
+mod changed_tickets;
 pub mod halls;
 pub mod import;
 mod issue_gift_cards;

@@ -4,6 +4,7 @@ mod ask_reminder;
 mod check_in;
 mod describe_ticket;
 mod describe_visitor;
+pub mod description;
 mod gifts;
 mod guests;
 mod reissue_ticket;

@@ -16,6 +16,11 @@ impl Sale {
         // Resetting `swept` makes `SweepOrders` start again at the first order.
         if header.status != EventStatus::Cancelled {
             (header.status, header.swept) = (EventStatus::Cancelled, 0);
+            let mut reserved = Vec::from_iter(self.reservations().iter().map(|hold| hold.id));
+            reserved.sort_unstable();
+            for hold in reserved {
+                self.notify_cancelled_reservation(hold);
+            }
         }
         self.withdraw_from_baskets();
         if self.phase != Phase::Closed {

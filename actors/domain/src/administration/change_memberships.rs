@@ -1,12 +1,15 @@
 //! `ChangeMemberships`: makes an event a membership plan or changes its terms, or changes the dates of cards.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
+use onsale_core::ticket::Ticket;
 
 use crate::command::service::{CommandResult, check_len, success};
-use crate::promotions::memberships::MembershipChange;
+use crate::promotions::memberships::{CardChange, MembershipChange};
 use crate::sale::Sale;
 
 const CARDS_MAX: usize = 1_000;
@@ -35,11 +38,27 @@ impl Sale {
                 {
                     self.record_redatings(*import, cards);
                 }
-                for card in cards {
-                    self.change_member_card(card);
+                let changed = self.change_cards(cards);
+                // An import sends no emails.
+                if matches!(change, MembershipChange::Cards { .. }) {
+                    self.announce_tickets(changed);
                 }
             }
         }
         success()
+    }
+
+    /// Returns the cards whose periods have changed, by order.
+    fn change_cards(&mut self, cards: &[CardChange]) -> Vec<(OrderId, Vec<Ticket>)> {
+        let mut changed = BTreeMap::<OrderId, Vec<Ticket>>::new();
+        for card in cards {
+            let ticket = self.ticket_book().ticket_of(card.order, card.place).ok();
+            let before = ticket.map(|it| self.describe(&it).times);
+            self.change_member_card(card);
+            if let Some(ticket) = ticket.filter(|it| Some(self.describe(it).times) != before) {
+                changed.entry(card.order).or_default().push(ticket);
+            }
+        }
+        changed.into_iter().collect()
     }
 }

@@ -7,6 +7,7 @@ pub mod reseating;
 mod revise_plan;
 mod set_section_status;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub use cancellation::{CancelledOrder, StatusPreview};
@@ -14,6 +15,7 @@ use onsale_core::ids::{HoldId, OrderId, SeatRef};
 use onsale_core::orders::PriceList;
 use onsale_core::stored;
 use onsale_core::stored::Stored as _;
+use onsale_core::ticket::Ticket;
 use onsale_core::venue::Venue;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -37,6 +39,28 @@ pub struct PlanRevision {
     pub prices: Option<NewPrices>,
     pub policy: Option<NewPolicy>,
     pub moves: Option<reseating::TicketMoves>,
+    /// Needs `Feature::ChangedTickets`.
+    pub new_names: NewNames,
+}
+
+/// The existing sections and seats that a revision's layout names differently.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NewNames {
+    pub sections: BTreeSet<u16>,
+    pub seats: BTreeSet<SeatRef>,
+}
+
+impl NewNames {
+    pub fn is_empty(&self) -> bool {
+        self.sections.is_empty() && self.seats.is_empty()
+    }
+
+    /// Returns whether a ticket shows one of them. A trip shows only its first and its last leg.
+    pub(crate) fn renames(&self, ticket: &Ticket) -> bool {
+        self.seats.contains(&ticket.place)
+            || self.sections.contains(&ticket.place.section)
+            || self.sections.contains(&ticket.last_section)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +94,8 @@ impl Conflicts {
     }
 }
 
-stored!(PlanRevision: replaces venue layout retired_seats retired_sections blocked prices policy moves);
+stored!(PlanRevision: replaces venue layout [990: 1 new_names] retired_seats retired_sections blocked prices policy moves);
+stored!(NewNames: sections seats);
 stored!(NewPrices: replaces list);
 stored!(NewPolicy: replaces policy options);
 

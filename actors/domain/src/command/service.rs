@@ -21,7 +21,10 @@ impl Sale {
         service: &Service,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
+        let before = self.calendar().description_basis();
         let seats = service.apply(self, request, changes)?;
+        let names = if let Service::RevisePlan { revision } = service { Some(&revision.new_names) } else { None };
+        self.announce_changes(&before, names);
         self.has_after_sale = true;
         Ok(self.done(0, seats))
     }
@@ -47,6 +50,9 @@ impl Service {
             }
             Service::HoldAtCounter { cart, .. } if !cart.sections.is_empty() => {
                 level.max(Feature::CounterSections.level())
+            }
+            Service::RevisePlan { revision } if !revision.new_names.is_empty() => {
+                level.max(Feature::ChangedTickets.level())
             }
             _ => level,
         }

@@ -126,14 +126,14 @@ impl Seats<'_> {
 }
 
 impl Calendar<'_> {
-    fn stop_time(self, stop: u16) -> Option<StopTime> {
+    pub(crate) fn stop_time(self, stop: u16) -> Option<StopTime> {
         let line = self.policy.inventory().line.as_ref()?;
         let after_ms = u64::from(*line.minutes.get(usize::from(stop))?).saturating_mul(60_000);
         let at_ms = self.event_starts_ms()?.saturating_add(after_ms);
         Some(StopTime { at_ms, zone: line.zone(stop).map(str::to_owned) })
     }
 
-    fn departure(self, section: u16) -> Option<StopTime> {
+    pub(crate) fn departure(self, section: u16) -> Option<StopTime> {
         let line = self.policy.inventory().line.as_ref()?;
         let leg = line.coaches.iter().find_map(|legs| legs.iter().position(|it| *it == section))?;
         self.stop_time(u16::try_from(leg).ok()?)

@@ -75,7 +75,7 @@ impl<'a> Catalogue<'a> {
         self.describe_product(section, None)
     }
 
-    fn describe_product(self, section: u16, ticket_type: Option<&str>) -> Product<'a> {
+    pub(crate) fn describe_product(self, section: u16, ticket_type: Option<&str>) -> Product<'a> {
         let (kind, related) = self.product_role(section);
         let rules = self.calendar.entry_rules(section).filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)));
         let periods: BTreeSet<_> = rules.map(|rule| (rule.from_ms, rule.until_ms)).collect();

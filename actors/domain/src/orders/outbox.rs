@@ -135,6 +135,19 @@ pub enum OutboxTopic {
     MembershipEnding {
         place: u16,
     },
+    /// A ticket of the order has other times or another label than before.
+    TicketsChanged,
+    /// `TicketsChanged` for the recipient of a gift.
+    GiftChanged {
+        place: u16,
+    },
+    /// The order's buying group is complete, so its tickets admit. Only email and SMS carry this.
+    GroupComplete,
+    /// This payment for an exchange of the order's tickets is refunded, because the exchange failed. Only email carries
+    /// this.
+    ExchangeFailed {
+        amount: i64,
+    },
     /// A day of the buyer's pass is cancelled. Only email carries this.
     PassShortened,
     /// A ticket got its holder's name after the buyer had been sent it. Only email carries this.
@@ -238,6 +251,7 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
     23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage },
+    90 TicketsChanged, 91 GiftChanged { place }, 92 GroupComplete, 93 ExchangeFailed { amount },
     60 MembershipEnding { place },
     70 GiftCardSent { place };
     write
@@ -264,11 +278,27 @@ impl OutboxTopic {
         matches!(self, OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. })
     }
 
+    /// Returns whether the copies of the order's tickets that are kept outside, such as wallet passes, may be outdated.
+    /// Each change has one such entry for the order, so those for guests do not count.
+    pub fn changes_description(self) -> bool {
+        use OutboxTopic::*;
+        match self {
+            TicketsChanged | EventMoved | EventCancelled | PassShortened | Reissued => true,
+            HolderNamed { .. } | CodeChanged { .. } | Returned { .. } | Reversed { .. } => true,
+            Placed | Addressed { .. } | PaymentChanged | Posting | Invoiced { .. } | SlowPayment { .. } => false,
+            Given { .. } | GiftMoved { .. } | GiftChanged { .. } | GiftCancelled { .. } => false,
+            GiftPassedOn { .. } | GiftCameBack { .. } | GroupComplete | ExchangeFailed { .. } => false,
+            Reminder | RenewalInvited | MembershipEnding { .. } | GiftCardSent { .. } => false,
+            Admitted { .. } | AvailableAgain { .. } | ResaleReserved { .. } | WaitlistJoined => false,
+        }
+    }
+
     /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
     pub fn is_for_guest(self) -> bool {
         use OutboxTopic::{GiftCameBack, GiftCancelled, GiftMoved, GiftPassedOn, Given};
         self.is_for_visitor()
             || matches!(self, OutboxTopic::SlowPayment { .. } | OutboxTopic::GiftCardSent { .. })
+            || matches!(self, OutboxTopic::GiftChanged { .. })
             || matches!(
                 self,
                 Given { .. } | GiftMoved { .. } | GiftCancelled { .. } | GiftPassedOn { .. } | GiftCameBack { .. }

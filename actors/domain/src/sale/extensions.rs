@@ -59,6 +59,8 @@ pub struct Extensions {
     pub kept_numbers: Arc<BTreeMap<TicketNumber, u16>>,
     pub public_numbers: Arc<crate::orders::ticket_numbers::PublicNumbers>,
     pub clock_offsets: Arc<crate::event::clock_offsets::ClockOffsets>,
+    /// See `Sale::description_revision`.
+    pub description_revision: u32,
 }
 
 // The fields have no tags, so their order is part of the format. A new field needs the brackets of `stored!`.
@@ -87,7 +89,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision]
     references
     sellers
     referrals

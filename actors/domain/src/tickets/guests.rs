@@ -32,7 +32,9 @@ impl Sale {
             {
                 self.invitee(ticket_at(place)).or_else(|| self.recipient(ticket_at(place)))
             }
-            OutboxTopic::GiftMoved { place } if self.ticket(ticket_at(place)).is_ok() => {
+            OutboxTopic::GiftMoved { place } | OutboxTopic::GiftChanged { place }
+                if self.ticket(ticket_at(place)).is_ok() =>
+            {
                 self.recipient(ticket_at(place))
             }
             // The card may have been refunded while the email waited.
@@ -54,7 +56,7 @@ impl Sale {
 
     /// Replaces the addressee's contact, without adding a message.
     pub(crate) fn correct_guest(&mut self, entry: OutboxEntry, contact: &Arc<Envelope>) -> Result<(), Rejection> {
-        use OutboxTopic::{GiftCancelled, GiftMoved, Given};
+        use OutboxTopic::{GiftCancelled, GiftChanged, GiftMoved, Given};
         if matches!(entry.topic, OutboxTopic::GiftPassedOn { .. } | OutboxTopic::GiftCameBack { .. }) {
             return Err(Rejection::TicketGivenAway);
         }
@@ -70,7 +72,8 @@ impl Sale {
         };
 
         self.checks_passed = true;
-        if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.topic {
+        if let Given { place, .. } | GiftMoved { place } | GiftChanged { place } | GiftCancelled { place } = entry.topic
+        {
             let ticket = TicketNumber { order: entry.subject, place };
             let old = self.ticket_record(ticket).and_then(|record| record.recipient);
             let new = Some(self.vault.store(VaultEntry { replaces: old, ..corrected }));

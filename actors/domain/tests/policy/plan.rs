@@ -193,3 +193,41 @@ fn payment_that_arrives_after_the_cancellation_is_refunded() {
     shop.pay(order);
     assert_eq!((shop.sale.counts().sold, shop.owed(order)), (0, 11_000));
 }
+
+#[test]
+fn only_orders_whose_tickets_change_are_notified() {
+    use onsale_domain::administration::plan::NewNames;
+    use onsale_domain::orders::outbox::OutboxTopic;
+
+    fn edit(event: &mut TestEvent, change: impl FnOnce(&mut Policy)) {
+        let mut policy = Policy::clone(event.sale.policy());
+        change(&mut policy);
+        event.run(Service::for_policy(Arc::new(policy), Default::default()));
+    }
+    let notified = |event: &TestEvent| {
+        let entries = (0..).map_while(|at| event.sale.outbox_entry(at));
+        let orders = entries.filter(|it| it.topic == OutboxTopic::TicketsChanged).map(|it| it.subject);
+        (Vec::from_iter(orders), event.sale.description_revision())
+    };
+    let mut event = festival(SaleRules::default());
+    edit(&mut event, |policy| policy.destinations.push("mail".into()));
+    let [friday, sunday] = ["Friday", "Sunday"].map(|name| event.section(name));
+    for name in ["Friday", "Sunday"] {
+        event.buy(&[event.standing(name, 2)]).unwrap();
+    }
+    edit(&mut event, |policy| policy.destinations.push("orders".into()));
+    assert_eq!(notified(&event), (vec![], 0));
+
+    edit(&mut event, |policy| {
+        let rules = policy.entry.rules.iter_mut().filter(|rule| rule.sections.contains(&sunday));
+        rules.for_each(|rule| rule.from_ms += 60_000);
+    });
+    assert_eq!(notified(&event), (vec![1], 1));
+
+    let new_names = NewNames { sections: [friday].into(), ..NewNames::default() };
+    let (replaces, venue) = (event.sale.plan_version(), event.sale.venue().clone());
+    let revision = PlanRevision { replaces, venue, new_names, ..PlanRevision::default() };
+    assert_eq!(PlanRevision::from_bytes(&revision.to_bytes()).as_ref(), Some(&revision));
+    event.run(Service::RevisePlan { revision: Arc::new(revision) });
+    assert_eq!(notified(&event), (vec![1, 0], 2));
+}

@@ -10,7 +10,7 @@ use onsale_api::operations::box_office::counter::{GetTariff, NameHolder, PrintTi
 use onsale_api::prices::price_message;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffExtra, TariffType};
-use onsale_api::text::id_text;
+use onsale_api::text::{id_text, time_text};
 use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_delivery::order_details::WholeOrder;
@@ -163,12 +163,15 @@ impl BoxOfficeAdmin {
                 let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
                 let is_printable = item.is_printable() && item.gift_card_code.is_none();
                 let code = gift_card.clone().or_else(|| is_printable.then(|| item.code(&venue.key)));
-                let ticket = &item.ticket;
+                let (ticket, times) = (&item.ticket, &item.description.times);
                 PrintedTicket {
                     number: TicketId::short(ticket.number),
                     typed_number: gift_card.unwrap_or_else(|| item.typed_number(event_id)),
                     ticket_type: item.listed.kind.clone(),
                     place: ticket_seat_name(&venue.map, ticket.place, ticket.last_section),
+                    starts_at: times.starts_ms.map(time_text),
+                    time_zone: times.own_zone().map(str::to_owned),
+                    is_undated: times.is_undated,
                     holder: item.listed.holder.clone(),
                     drawn: code.as_deref().and_then(onsale_tickets::svg),
                     code,

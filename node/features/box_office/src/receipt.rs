@@ -135,15 +135,17 @@ fn receipt_line(
                 row.names.extend(kind.names.iter().cloned());
             }
             let type_id = ticket_type.map_or("", |it| it.id.as_str());
+            // Only a card has times of its own, and looking up each ticket of a large order is slow.
             let is_card = sale.membership_plan().is_some();
-            let product = match is_card.then(|| sale.ticket(TicketNumber { order, place })) {
-                Some(Ok(card)) => sale.product_of_ticket(&card),
-                _ => sale.product_of_type(section, type_id),
+            let times = match is_card.then(|| sale.ticket(TicketNumber { order, place })) {
+                Some(Ok(card)) => sale.describe(&card).times,
+                _ => sale.describe_place(section, Some(type_id)).times,
             };
-            row.starts_at = product.starts_ms.map(time_text);
-            row.time_zone = sale.departure(section).and_then(|it| it.zone);
-            let (_, until_ms) = product.validity();
-            let starts_ms = product.starts_ms.unwrap_or(sale.section_starts_ms(section));
+            row.starts_at = times.starts_ms.map(time_text);
+            row.time_zone = times.own_zone().map(str::to_owned);
+            row.is_undated = times.is_undated;
+            let (_, until_ms) = times.validity();
+            let starts_ms = times.starts_ms.unwrap_or(sale.section_starts_ms(section));
             row.valid_until = (until_ms > starts_ms + DAY_MS).then(|| time_text(until_ms));
             row.ticket = TicketId::short(TicketNumber { order, place });
             row.place = ticket_seat_name(seats, SeatRef { section, seat }, last_section);

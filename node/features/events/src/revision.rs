@@ -15,15 +15,16 @@ use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
 use onsale_api::text::id_text;
+use onsale_core::features::Feature;
 use onsale_core::ids::{IdempotencyKey, SaleId, SeatRef};
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::administration::plan::{NewNames, PlanRevision};
 use onsale_domain::command::Service;
 use onsale_domain::packages::seasons::renewal;
 use onsale_engine::seat_names::place_name;
-use onsale_plan::revision::{Hints, Merged, Wanted, capacity};
+use onsale_plan::revision::{Hints, Merged, Wanted, capacity, seats};
 use onsale_plan::slots::product_name;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::message;
@@ -68,6 +69,24 @@ fn renamed_products(before: &SeatMap, after: &SeatMap) -> BTreeMap<String, Strin
         .collect()
 }
 
+/// Lists the sections and seats whose names differ, so that the sale can tell their buyers.
+fn new_names(before: &SeatMap, after: &SeatMap) -> NewNames {
+    let mut names = NewNames::default();
+    for (section, (old, new)) in (0..=u16::MAX).zip(before.sections.iter().zip(&after.sections)) {
+        if new.retired {
+            continue;
+        }
+        if old.name == new.name {
+            let [old, new] = [old, new].map(|it| seats(it).map(|(row, seat)| (row, &seat.number)));
+            let relabelled = (0_u32..).zip(old.zip(new)).filter(|(_, (old, new))| old != new);
+            names.seats.extend(relabelled.map(|(seat, _)| SeatRef { section, seat }));
+        } else {
+            names.sections.insert(section);
+        }
+    }
+    names
+}
+
 impl EventAdmin {
     /// Applies a revision, or previews it if there is no key. The caller holds the event's lock.
     pub(crate) async fn revise(
@@ -95,6 +114,7 @@ impl EventAdmin {
         let venue = self.node.read(&replica, |sale, _| sale.venue().clone()).await?;
         let (current, wanted, hints) =
             (Arc::clone(&before), std::mem::take(&mut revision.plan), revision.hints.clone());
+        let lists_names = Feature::ChangedTickets.is_active_at(self.node.map().log_level());
         let merge = move || {
             let merged = onsale_plan::revision::merge(&current, &venue, wanted, &hints);
             let mut merged = merged.map_err(|error| Problem::new(Reason::InvalidPlan, error))?;
@@ -112,6 +132,7 @@ impl EventAdmin {
                     .collect(),
                 retired_sections: retired.map(|(index, _)| index).collect(),
                 blocked: merged.blocked.clone(),
+                new_names: if lists_names { new_names(&current, map) } else { NewNames::default() },
                 ..PlanRevision::default()
             };
             Ok::<_, Problem>(Prepared { before: current, merged, command, report })

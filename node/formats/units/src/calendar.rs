@@ -39,9 +39,10 @@ pub fn entries(calendar_id: &str, visits: &[Visit]) -> Vec<(String, Visit)> {
     }))
 }
 
-/// Returns the `SEQUENCE`. An entry replaces one with the same UID and a lower number.
-pub fn revision(reschedulings: u32, is_cancelled: bool) -> u32 {
-    reschedulings + u32::from(is_cancelled)
+/// Returns the `SEQUENCE`. An entry replaces one with the same UID and a lower number. `changes` counts the
+/// event's reschedulings and the revisions of its tickets' descriptions.
+pub fn revision(changes: u32, is_cancelled: bool) -> u32 {
+    changes + u32::from(is_cancelled)
 }
 
 impl Calendar<'_> {

@@ -10,7 +10,7 @@ const DAY_MS: i64 = 24 * 3_600_000;
 pub struct Visit {
     pub starts_ms: i64,
     pub ends_ms: i64,
-    /// The section that starts then, or `None` for the start of the event itself.
+    /// The section that has these times, or `None` if they are those of the event itself.
     pub section: Option<u32>,
 }
 
@@ -20,9 +20,10 @@ pub struct TicketTimes {
     pub section: u32,
     /// The start of its time slot, trip or day.
     pub own_start_ms: u64,
-    /// Whether that is a time slot or a departure, neither of which has an end.
+    /// Whether that is a time slot or a departure, which ends only with an arrival.
     pub is_timed: bool,
     pub last_entry_ms: u64,
+    pub arrives_ms: u64,
 }
 
 impl Visit {
@@ -32,19 +33,21 @@ impl Visit {
 
     /// Narrows an event's times to those of a ticket.
     pub fn of_ticket(self, ticket: TicketTimes) -> Visit {
-        let section = (ticket.own_start_ms > 0).then_some(ticket.section);
-        let starts_ms = section.map_or(self.starts_ms, |_| ticket.own_start_ms as i64);
+        let has_own_start = ticket.own_start_ms > 0;
+        let starts_ms = if has_own_start { ticket.own_start_ms as i64 } else { self.starts_ms };
         let ends = [self.ends_ms, ticket.last_entry_ms as i64];
         let is_one_day = ends.iter().all(|end| end.saturating_sub(starts_ms) <= DAY_MS);
         let ends_ms = if ticket.is_timed {
-            0
+            ticket.arrives_ms as i64
         } else if starts_ms == self.starts_ms && is_one_day {
             // An evening keeps its end, although entry closes earlier.
             self.ends_ms
         } else {
             ends.into_iter().filter(|end| *end > starts_ms).min().unwrap_or(0)
         };
-        Visit { starts_ms, ends_ms, section }
+        // The first day of a festival starts with the event, but must not replace a pass in its holder's calendar.
+        let has_own_end = ends_ms != 0 && ends_ms != self.ends_ms;
+        Visit { starts_ms, ends_ms, section: (has_own_start || has_own_end).then_some(ticket.section) }
     }
 
     /// Returns a visit for each distinct start, in order. Without tickets, that is the event's start, if it has one.
@@ -53,9 +56,12 @@ impl Visit {
         let own = tickets.iter().map(|ticket| self.of_ticket(*ticket));
         for visit in own.chain(tickets.is_empty().then_some(self)) {
             let merged = visits.entry(visit.starts_ms).or_insert(visit);
-            merged.ends_ms = merged.ends_ms.max(visit.ends_ms);
-            // Calendar entries that were already sent depend on this choice: the event, or else the last section.
-            merged.section = merged.section.zip(visit.section).map(|(a, b)| a.max(b));
+            if visit.ends_ms > merged.ends_ms {
+                *merged = visit;
+            } else if visit.ends_ms == merged.ends_ms {
+                // Calendar entries that were already sent depend on this choice: the event, or else the last section.
+                merged.section = merged.section.zip(visit.section).map(|(a, b)| a.max(b));
+            }
         }
         visits.remove(&0);
         visits.into_values().collect()
@@ -76,8 +82,8 @@ mod tests {
         TicketTimes {
             section,
             own_start_ms: (start * HOUR_MS) as u64,
-            is_timed: false,
             last_entry_ms: (last_entry * HOUR_MS) as u64,
+            ..TicketTimes::default()
         }
     }
 
@@ -93,9 +99,20 @@ mod tests {
             ("pass", 72, ticket(0, 0, 74), (12, 72)),
             ("no rules", 72, ticket(0, 0, 0), (12, 72)),
             ("slot", 72, slot, (36, 0)),
+            ("trip", 0, TicketTimes { arrives_ms: 40 * HOUR_MS as u64, ..slot }, (36, 40)),
         ] {
             let visit = Visit::of_event(12 * HOUR_MS, event_end * HOUR_MS).of_ticket(ticket);
             assert_eq!((visit.starts_ms / HOUR_MS, visit.ends_ms / HOUR_MS), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn first_day_and_pass_have_their_own_calendar_entries() {
+        let (day, pass) = (ticket(0, 0, 26), ticket(3, 0, 74));
+        for (event_end, expected) in [(72, ["x-1-1", "x-0-1", "x-0-1"]), (0, ["x-0-1", "x-4-1", "x-4-1"])] {
+            let event = Visit::of_event(12 * HOUR_MS, event_end * HOUR_MS);
+            let id = |tickets: &[TicketTimes]| crate::calendar::entries("x", &event.of_tickets(tickets)).remove(0).0;
+            assert_eq!([id(&[day]), id(&[pass]), id(&[day, pass])], expected);
         }
     }
 

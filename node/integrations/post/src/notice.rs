@@ -109,6 +109,10 @@ pub enum NoticeKind {
 pub enum IssueReason {
     /// The ticket was personalised with its holder's name.
     Named,
+    /// Its times or its seat's label have changed.
+    Changed,
+    /// Its buying group is complete.
+    GroupComplete,
     Season,
     Exchange,
     Resale,

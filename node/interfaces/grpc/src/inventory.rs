@@ -7,7 +7,7 @@ use onsale_api::time_zone::Zone;
 use onsale_core::ids::{ChannelId, PartnerId, SaleId};
 use onsale_core::inventory::{StopTime, Trip};
 use onsale_core::price::PurchaseOptions;
-use onsale_core::product::{Product, ProductKind};
+use onsale_core::product::ProductKind;
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::Availability;
 use onsale_domain::Sale;
@@ -200,9 +200,8 @@ pub(crate) fn group(
 }
 
 /// Returns the period in which some entry rule admits the ticket, or `None` for an add-on without time limits.
-pub(crate) fn entry_period(product: &Product<'_>) -> Option<pb::EntryPeriod> {
-    let (from_ms, until_ms) = product.validity();
-    let is_add_on = product.kind == ProductKind::AddOn;
+pub(crate) fn entry_period(kind: ProductKind, (from_ms, until_ms): (u64, u64)) -> Option<pb::EntryPeriod> {
+    let is_add_on = kind == ProductKind::AddOn;
     (from_ms > 0 || until_ms > 0 || !is_add_on).then_some(pb::EntryPeriod { from_ms, until_ms })
 }
 

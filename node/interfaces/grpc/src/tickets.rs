@@ -15,6 +15,7 @@ use onsale_domain::event::PriceWithList;
 use onsale_domain::orders::TicketRecord;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_domain::orders::vault::Envelope;
+use onsale_domain::tickets::description::Description;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_engine::seat_names::SeatNames;
@@ -68,7 +69,7 @@ impl OrderTickets {
         let holder = |it: &onsale_core::ticket::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
         let draft = |ticket: onsale_core::ticket::Ticket| {
             let section = ticket.place.section;
-            let product = sale.product_of_ticket(&ticket);
+            let Description { kind, times, .. } = sale.describe(&ticket);
             let (gift_card_code, gift_card_value) = sale.sold_gift_card(&ticket).unwrap_or_default();
             Draft {
                 record: sale.ticket_record(ticket.number).cloned().unwrap_or_default(),
@@ -76,17 +77,18 @@ impl OrderTickets {
                 seats: sale.places_of_ticket(&ticket),
                 message: Ticket {
                     trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
-                    slot_starts_ms: product.slot.map_or(0, |slot| slot.starts_ms),
-                    departs_ms: sale.departs_ms(section).unwrap_or(0),
-                    departure: sale.departure(section).map(stop_time_message),
-                    arrival: ticket.trip.and_then(|trip| sale.stop_time(trip.to)).map(stop_time_message),
-                    entry: entry_period(&product),
+                    slot_starts_ms: times.slot_starts_ms.unwrap_or(0),
+                    departs_ms: times.departure.as_ref().map_or(0, |stop| stop.at_ms),
+                    entry: entry_period(kind, times.validity()),
+                    departure: times.departure.map(stop_time_message),
+                    arrival: times.arrival.map(stop_time_message),
+                    revision: sale.description_revision(),
                     section: section.into(),
                     is_at_table: sale.inventory().tables.contains(&section),
-                    is_undated: sale.is_undated(&product),
+                    is_undated: times.is_undated,
                     gift_card_code,
                     gift_card_value,
-                    starts_ms: Some(product.starts_ms.unwrap_or(0)),
+                    starts_ms: Some(times.starts_ms.unwrap_or(0)),
                     season_code: sale.shown_season_code(&ticket).unwrap_or_default(),
                     attendance: onsale_api::online::to_proto(sale.section_attendance(section)).into(),
                     online: sale

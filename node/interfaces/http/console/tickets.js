@@ -12,6 +12,13 @@ import { inLanguage, money, seatName, t, timeElement } from "./text.js";
  */
 export const typeName = ({ types }, id) => inLanguage(types.find((type) => type.ticket_type === id)?.names ?? {}) || id;
 
+/**
+ * Returns when a ticket's holder is expected, or null for a ticket that goes with the others, such as an add-on.
+ * @param {Page["event"]} event
+ * @param {{ starts_at?: string | null, is_undated: boolean }} ticket
+ */
+export const startOf = (event, ticket) => (ticket.is_undated ? null : (ticket.starts_at ?? event.starts_at));
+
 /** @param {Api["PrintedTicket"]} ticket */
 export const qrCode = (ticket) =>
   ticket.drawn &&
@@ -39,7 +46,13 @@ export const tickets = ({ event, zone }, tariff, order, actions = () => null) =>
           "div",
           {},
           h("strong", {}, (hasSeasonCode(ticket) ? asSeason(event) : event).name),
-          h("p", {}, timeElement(event.starts_at, zone), event.starts_at && event.venue && " · ", event.venue),
+          h(
+            "p",
+            {},
+            timeElement(startOf(event, ticket), ticket.time_zone ?? zone),
+            startOf(event, ticket) && event.venue && " · ",
+            event.venue,
+          ),
           h("p", { class: "place" }, seatName(ticket.place)),
           h(
             "p",

@@ -146,7 +146,7 @@ impl Context {
     }
 
     /// Names the section of some seats. A time slot or a leg is translated part by part.
-    fn section(&self, event: &api::Event, seats: &api::NamedSeats) -> String {
+    pub(crate) fn section(&self, event: &api::Event, seats: &api::NamedSeats) -> String {
         let parts = match (&seats.slot, &seats.leg) {
             (Some(slot), _) => SectionParts::Slot { product: &slot.product, local_start_ms: slot.local_start_ms },
             (None, Some(leg)) => SectionParts::Leg { vehicle: &leg.vehicle, from: &leg.from_stop, to: &leg.to_stop },

@@ -68,6 +68,7 @@ pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Eve
             own_start_ms: ticket.starts_ms.or(later_day_ms).unwrap_or(0),
             is_timed: ticket.is_timed,
             last_entry_ms: entry.until_ms,
+            ..TicketTimes::default()
         }
     }));
     spanning(&sale.event, &times, hold.tickets.iter().find_map(|it| it.departure.as_ref()))
@@ -88,6 +89,7 @@ pub(crate) fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
             own_start_ms: ticket.starts_ms.unwrap_or(timed_ms),
             is_timed: timed_ms > 0,
             last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
+            arrives_ms: ticket.arrival.as_ref().map_or(0, |stop| stop.at_ms),
         }
     }))
 }
@@ -96,23 +98,12 @@ pub fn visits(event: &api::Event, times: &[TicketTimes]) -> Vec<Visit> {
     Visit::of_event(event.starts_at_ms, event.ends_at_ms).of_tickets(times)
 }
 
-/// Ends the visit of each trip at its arrival, if the line has a timetable.
-pub(crate) fn extend_to_arrivals(visits: &mut [Visit], tickets: &[api::Ticket]) {
-    for ticket in tickets {
-        if let Some(arrival) = &ticket.arrival
-            && let Some(visit) = visits.iter_mut().find(|it| it.starts_ms == ticket.departs_ms as i64)
-        {
-            visit.ends_ms = visit.ends_ms.max(arrival.at_ms as i64);
-        }
-    }
-}
-
 /// Returns a copy of the event that runs from the tickets' earliest start to their latest end. For a trip, it is in the
 /// time zone of the `departure`.
 fn spanning(event: &api::Event, times: &[TicketTimes], departure: Option<&api::StopTime>) -> api::Event {
     let (visits, mut event) = (visits(event, times), event.clone());
     if let Some(first) = visits.first().filter(|_| !times.is_empty()) {
-        // `section` is set if a visit has its own start. Without an end, as for a slot, such a visit lasts 1 ms.
+        // `section` is set if a visit has its own times. Without an end, as for a slot, such a visit lasts 1 ms.
         let end = |it: &Visit| it.end_ms().or(it.section.map(|_| it.starts_ms + 1));
         event.starts_at_ms = first.starts_ms;
         event.ends_at_ms = visits.iter().filter_map(end).max().unwrap_or(0);

@@ -14,6 +14,7 @@ pub mod checklist;
 pub mod customers;
 pub mod debt_kind;
 pub mod defaults;
+pub mod description;
 pub mod donations;
 pub mod feature_flags;
 pub mod former_routes;

@@ -1,5 +1,6 @@
 //! Decides which outbox entries each kind of destination receives, and renders their messages.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_api::ledger;
@@ -40,6 +41,8 @@ pub struct Draft {
     reversal: Option<(Reversal, i64)>,
     /// Set for an email that confirms a whole basket, or concerns its payment.
     pub basket: Option<Arc<Basket>>,
+    /// When the tickets of the basket's other events start. Empty until those have rendered their sections.
+    pub(crate) basket_dates: BTreeMap<SaleId, String>,
     /// The recipient. Empty until `decrypt`.
     pub to: Person,
 }
@@ -92,10 +95,14 @@ impl Draft {
                 PayloadKind::Orders | PayloadKind::Sms,
                 OutboxTopic::HolderNamed { .. }
                 | OutboxTopic::RenewalInvited
+                | OutboxTopic::ExchangeFailed { .. }
                 | OutboxTopic::MembershipEnding { .. }
                 | OutboxTopic::PassShortened,
             )
-            | (PayloadKind::Orders, OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. }) => {
+            | (
+                PayloadKind::Orders,
+                OutboxTopic::Addressed { .. } | OutboxTopic::Invoiced { .. } | OutboxTopic::GroupComplete,
+            ) => {
                 return None;
             }
             // The first event of its basket sends this confirmation.
@@ -147,6 +154,7 @@ impl Draft {
         };
         Some(Draft {
             basket: purchase.and_then(|order| sale.coordinated_basket(order).cloned()),
+            basket_dates: BTreeMap::new(),
             sequence: number + 1,
             has_stable_id: entry.has_stable_id,
             entry,
@@ -183,6 +191,7 @@ impl Draft {
             subject: Subject::Notice(facts, Arc::clone(contact), partner, target),
             reversal: None,
             basket: None,
+            basket_dates: BTreeMap::new(),
             to: Person::default(),
         })
     }
@@ -318,7 +327,7 @@ impl Draft {
             (_, OutboxTopic::Reissued | OutboxTopic::CodeChanged { .. }) => "order.reissued",
             (_, OutboxTopic::Returned { .. } | OutboxTopic::Reversed { .. }) => "order.returned",
             (_, OutboxTopic::PaymentChanged) => "order.payment_changed",
-            (_, OutboxTopic::SlowPayment { .. }) => "payment.updated",
+            (_, OutboxTopic::SlowPayment { .. } | OutboxTopic::ExchangeFailed { .. }) => "payment.updated",
             (_, OutboxTopic::Given { .. }) => "ticket.given",
             (_, OutboxTopic::GiftPassedOn { .. }) => "ticket.passed_on",
             (_, OutboxTopic::GiftCameBack { .. }) => "ticket.given_back",
@@ -326,6 +335,8 @@ impl Draft {
             (_, OutboxTopic::HolderNamed { .. }) => "ticket.named",
             (_, OutboxTopic::RenewalInvited) => "season.renewal_offered",
             (_, OutboxTopic::MembershipEnding { .. }) => "membership.ending",
+            (_, OutboxTopic::TicketsChanged | OutboxTopic::GiftChanged { .. }) => "ticket.changed",
+            (_, OutboxTopic::GroupComplete) => "order.group_complete",
             (_, OutboxTopic::PassShortened) => "ticket.day_cancelled",
             (_, OutboxTopic::WaitlistJoined) => "visitor.waitlisted",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",
@@ -374,6 +385,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
         OutboxTopic::GiftCameBack { .. } => (order, None),
         OutboxTopic::Given { place, .. }
         | OutboxTopic::GiftMoved { place }
+        | OutboxTopic::GiftChanged { place }
         | OutboxTopic::GiftCancelled { place }
         | OutboxTopic::GiftPassedOn { place, .. } => (order, Some(place)),
         topic => (order.filter(|_| !topic.is_for_guest()), None),

@@ -14,16 +14,18 @@ mod times;
 
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
+use onsale_core::product::ProductKind;
 use onsale_core::ticket::TicketNumber;
 use onsale_domain::orders::GroupStage;
 use onsale_domain::sale::after_sale::EventStatus;
 use onsale_post::{
-    Details, EventChange, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod, TicketOutcome,
+    Details, EventChange, IssueReason, Language, Notice, NoticeKind, NoticeTicket, Organiser, RefundMethod,
+    TicketOutcome,
 };
 use onsale_tickets::TicketId;
 use onsale_units::text::without_links;
 
-use self::facts::{Facts, Occasion, TypeNames};
+use self::facts::{Facts, Occasion, Sections, TypeNames};
 use crate::context::RenderContext;
 use crate::reversals;
 
@@ -172,6 +174,7 @@ impl Writer<'_> {
                 self.phrased("season_renewal", &[("name", season), ("time", &time)])
             }
             Occasion::MembershipEnding { ends_ms } => self.membership_ending(ends_ms),
+            Occasion::ExchangeFailed(amount) => self.phrased("exchange_failed", &[("amount", &self.amount(amount))]),
             Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
             Occasion::WaitlistReserved { until_ms } if !self.format.is_sms() => {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
@@ -216,8 +219,26 @@ impl Writer<'_> {
     }
 
     fn translated_section(&self, section: u16) -> String {
-        let name = onsale_engine::seat_names::trip_section(&self.context.map, section, section);
+        self.product_name((section, section))
+    }
+
+    fn product_name(&self, (first, last): Sections) -> String {
+        let name = onsale_engine::seat_names::trip_section(&self.context.map, first, last);
         self.context.performance.section_name(self.language.locale(), self.tag, &name)
+    }
+
+    /// Names the returned places. A trip is left to the date block, because a reversal records only its first leg.
+    fn returned_names(&self) -> Vec<String> {
+        let RenderContext { performance, map, tables, .. } = self.context;
+        let places = self.facts.returned.iter().filter(|(_, it)| it.kind != ProductKind::Trip);
+        let names = Vec::from_iter(places.map(|(place, _)| {
+            performance.seat_name(self.language.locale(), self.tag, map, tables, *place, place.section)
+        }));
+        let counted = names.chunk_by(|a, b| a == b).map(|same| match same {
+            [name] => name.clone(),
+            _ => format!("{} × {}", same.len(), same[0]),
+        });
+        counted.collect()
     }
 
     /// Names an offered ticket without its number, which staff accept at the entrance.
@@ -300,6 +321,10 @@ impl Writer<'_> {
                 let key = if reversal.tickets == 1 { "remark.returned_one" } else { "remark.returned" };
                 remarks.push(language.fill(key, &[("count", &reversal.tickets.to_string())]));
             }
+            let returned = self.returned_names();
+            if !facts.is_section_cancelled && (1..=NoticeTicket::SHOWN_MAX).contains(&returned.len()) {
+                remarks.push(language.fill("remark.removed", &[("tickets", &returned.join("; "))]));
+            }
             if (1..=NoticeTicket::SHOWN_MAX).contains(&facts.tickets.len()) {
                 let names = Vec::from_iter(facts.tickets.iter().map(|it| self.ticket_name(it.ticket.number)));
                 remarks.push(language.fill("remark.remaining", &[("tickets", &names.join("; "))]));
@@ -321,7 +346,8 @@ impl Writer<'_> {
         }
         let has_hidden = purchase.is_some_and(|it| it.has_hidden_tickets);
         let is_refunded = *about == NoticeKind::Cancelled && purchase.is_some_and(|it| it.is_refunded);
-        let updates_calendar = is_moved && self.format == Format::Email && !self.visits().is_empty();
+        let is_changed = matches!(facts.occasion, Occasion::Issued(IssueReason::Changed));
+        let updates_calendar = (is_moved || is_changed) && self.format == Format::Email && !self.visits().is_empty();
         let has_new_seats = is_moved && facts.has_new_seats && self.change() != EventChange::Date;
         let conditional = [
             ("remark.new_seats", has_new_seats),

@@ -17,6 +17,7 @@ use onsale_domain::money::gift_cards::CardAmounts;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::sale::after_sale::{AfterSaleRecord, ReversalReason};
+use onsale_domain::tickets::description::Description;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::{place_name, ticket_seat_name};
 use onsale_proto::channel::v1::SeatMap;
@@ -53,8 +54,7 @@ pub struct WholeTicket {
     /// The ticket as a gate sees it. The holder's name is empty until `WholeOrder::decrypt_holders`.
     pub listed: Listed,
     holder: Option<Arc<Envelope>>,
-    /// The contact to which a membership card belongs.
-    member: Option<Arc<Envelope>>,
+    pub description: Description,
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
     season_code: Option<String>,
@@ -96,7 +96,7 @@ impl WholeOrder {
             number_ending: sale.number_ending(ticket.number),
             gift_card_code: sale.sold_gift_card(&ticket).map(|(code, _)| code),
             holder: sale.holder(ticket.number).cloned(),
-            member: sale.member_card(&ticket, sale.now_ms()).and_then(|card| card.contact),
+            description: sale.describe(&ticket),
             is_buyers: sale
                 .ticket_record(ticket.number)
                 .is_none_or(|record| !record.is_given && record.offer.is_none()),
@@ -132,7 +132,7 @@ impl WholeOrder {
     /// Like `decrypt_holders`, but a membership card without a holder gets its member's name.
     pub fn decrypt_printed_names(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
         for ticket in &mut self.tickets {
-            ticket.holder = ticket.holder.take().or_else(|| ticket.member.clone());
+            ticket.holder.clone_from(&ticket.description.holder);
         }
         self.decrypt_holders(decryptor)
     }

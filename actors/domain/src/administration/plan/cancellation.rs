@@ -149,6 +149,7 @@ impl Sale {
                 continue;
             }
             let awaited = self.orders.payments().and_then(|it| it.awaited_by(id));
+            self.notify_cancelled_reservation(id);
             self.release_held(held, changes);
             if let Some(order) = awaited {
                 self.end_wait(order, Some(SlowPaymentStage::Cancelled));
@@ -221,7 +222,7 @@ impl Seats<'_> {
 }
 
 impl OrderBook<'_> {
-    fn owners_in(self, filter: Filter<'_>) -> (Vec<OrderId>, Vec<HoldId>) {
+    pub(crate) fn owners_in(self, filter: Filter<'_>) -> (Vec<OrderId>, Vec<HoldId>) {
         let (mut orders, mut holds) = (Vec::new(), Vec::new());
         for (owner, places, state) in self.seating.owners() {
             match owner {

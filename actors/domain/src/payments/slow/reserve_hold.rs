@@ -16,6 +16,7 @@ use onsale_core::seating::CheckedHold;
 
 use crate::command::service::{CommandResult, check_len};
 use crate::event::schedule::DAY_MS;
+use crate::orders::outbox::SlowPaymentStage;
 use crate::orders::vault::{Envelope, Origin, Vault};
 use crate::sale::Sale;
 use crate::sale::parts::{Contacts, OrderBook};
@@ -76,6 +77,13 @@ impl Sale {
             if let Ok(held) = self.seating.check_hold(id, partner) {
                 self.move_deadline(held, until_ms, changes);
             }
+        }
+    }
+
+    /// Tells the person for whom a hold is reserved, if there is one, that its event or section is cancelled.
+    pub(crate) fn notify_cancelled_reservation(&mut self, hold: HoldId) {
+        if self.has(Feature::ChangedTickets) && self.reservation_contact(hold).is_some() {
+            self.notify_payer(OrderId(hold.0), SlowPaymentStage::Cancelled);
         }
     }
 

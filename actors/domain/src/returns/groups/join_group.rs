@@ -4,10 +4,12 @@
 //! Group names are compared ignoring case and punctuation.
 
 use onsale_core::check_in::normalize_name;
+use onsale_core::features::Feature;
 use onsale_core::ids::{BuyerId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{CommandResult, check_texts, success};
+use crate::orders::outbox::OutboxTopic;
 use crate::orders::{Group, GroupStage};
 use crate::returns::groups::group_key;
 use crate::sale::Sale;
@@ -54,6 +56,9 @@ impl Sale {
             for member in &group.orders {
                 self.edit_orders().end_group_wait(*member, GroupStage::Complete);
                 self.mark_order_changed(*member);
+                if self.has(Feature::ChangedTickets) {
+                    self.notify(*member, OutboxTopic::GroupComplete);
+                }
             }
         }
         self.after_sale.groups.update(key, |it| *it = group);

@@ -134,10 +134,22 @@ impl Sale {
                     && self.extensions.purchases.parked(order).is_none()
                 {
                     self.notify_payer(order, crate::orders::outbox::SlowPaymentStage::Failed);
+                } else if disposition == ChargeDisposition::Owed {
+                    self.notify_failed_exchange(order, money.amount);
                 }
                 SeatRuns::default()
             }
         };
         Ok(self.done(0, seats))
+    }
+
+    /// Tells the buyer of the old tickets if a refunded charge was for an exchange within this event.
+    fn notify_failed_exchange(&mut self, order: OrderId, amount: i64) {
+        // With an order, the exchange has succeeded, and this charge is a second one.
+        let payment = self.payment(order).filter(|_| self.has(Feature::ChangedTickets) && self.order(order).is_none());
+        if let Some(&(Deal::Exchange { old, .. } | Deal::Move { old, .. })) = payment.and_then(|it| it.deal.as_deref())
+        {
+            self.notify(old, crate::orders::outbox::OutboxTopic::ExchangeFailed { amount });
+        }
     }
 }

@@ -37,7 +37,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         SnapshotChapters | RecordMarks | AuditLog | Moves | Sites | AbridgedPriceLists | LedgerDigest | Protocol
         | Organisers | Customers | StableMessageIds | AccountHolders | OrganiserCountry | AcceptedTerms => vec![],
         // They make a difference only in a later move, deletion, dispute, change of date or jump of the clock.
-        PastPeriods | DisputeSequence | DisputedPremiums | AwaitedBuyers | ProvisionalTime => vec![],
+        PastPeriods | DisputeSequence | DisputedPremiums | AwaitedBuyers | ProvisionalTime | ChangedTickets => vec![],
         // Additions, which do nothing until somebody uses them.
         Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | PairedPhones | LeavingTestMode | PromoCodeUses
         | FreeCheckout | SlowPayments | GoodwillRefunds | QuotedDeals | OrderHistory | OrderDetails | ContactDetails

@@ -4,7 +4,7 @@
 pub(super) use onsale_units::calendar::CONTENT_TYPE;
 use onsale_units::visit::Visit;
 
-use super::{Notice, NoticeKind};
+use super::Notice;
 
 /// A calendar without entries is not attached. Times are Unix milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -12,6 +12,7 @@ pub struct Calendar {
     pub entries: Vec<CalendarEntry>,
     /// An entry replaces one with the same ID and a lower revision.
     pub revision: u32,
+    pub is_cancelled: bool,
     pub written_at_ms: i64,
 }
 
@@ -30,7 +31,7 @@ pub(super) fn file(notice: &Notice) -> String {
         entries: entries.collect(),
         revision: calendar.revision,
         written_at_ms: calendar.written_at_ms,
-        is_cancelled: notice.about == NoticeKind::Cancelled,
+        is_cancelled: calendar.is_cancelled,
         title: &notice.event,
         location: &notice.phrases().list(&[&details.venue, &details.address]),
         description: &details.join_link,

@@ -96,6 +96,8 @@ fn occasion(notice: &Notice) -> &'static str {
             IssueReason::Exchange => "exchange",
             IssueReason::Resale => "resale_bought",
             IssueReason::Named => "named",
+            IssueReason::Changed => "changed",
+            IssueReason::GroupComplete => "group_complete",
             IssueReason::Replaced if is_gift_card(notice) => "gift_card_replaced",
             IssueReason::Replaced => "replaced",
             IssueReason::Withdrawn => "resale_withdrawn",

@@ -34,6 +34,7 @@ email-remark-calendar = Open the attached calendar file to update your calendar.
 email-remark-refund_follows = The details of your refund are in a separate message.
 email-remark-returned_one = The returned ticket is no longer valid.
 email-remark-returned = The { $count } returned tickets are no longer valid.
+email-remark-removed = No longer in this order: { $tickets }.
 email-remark-remaining = Still in this order: { $tickets }.
 email-remark-basket = This purchase also includes: { $event }.
 
@@ -123,6 +124,12 @@ email-exchange-more = Their value, less any exchange fee, was counted towards th
 email-resale_bought-title = Your resale ticket
 email-resale_bought-text = You have bought a resale ticket for { $event }. The total is { $amount }.
 email-resale_bought-more = It has a new code, and the seller's code no longer works.
+
+email-changed-title = Your tickets have changed
+email-changed-text = A time or a seat name on your tickets for { $event } has changed. Please check them. Their codes stay valid.
+
+email-group_complete-title = Your group is complete
+email-group_complete-text = Your group for { $event } is complete, and your tickets are now valid.
 
 email-named-title = Your updated ticket
 email-named-text = Your ticket for { $event } now has a name on it. This does not change its code.

@@ -33,6 +33,7 @@ email-remark-calendar = Ouvrez le fichier de calendrier joint pour mettre à jou
 email-remark-refund_follows = Le détail de votre remboursement fait l'objet d'un message distinct.
 email-remark-returned_one = Le billet restitué n'est plus valable.
 email-remark-returned = Les { $count } billets restitués ne sont plus valables.
+email-remark-removed = Ne fait plus partie de cette commande : { $tickets }.
 email-remark-remaining = Il reste dans cette commande : { $tickets }.
 email-remark-basket = Cet achat comprend aussi : { $event }.
 
@@ -122,6 +123,12 @@ email-exchange-more = Leur valeur, moins les éventuels frais d'échange, a ét�
 email-resale_bought-title = Votre billet acheté en revente
 email-resale_bought-text = Vous avez acheté un billet en revente pour { $event }. Le total est de { $amount }.
 email-resale_bought-more = Il a un nouveau code, et celui du vendeur ne fonctionne plus.
+
+email-changed-title = Vos billets ont changé
+email-changed-text = Un horaire ou le nom d'une place a changé sur vos billets pour { $event }. Veuillez les vérifier. Leurs codes restent valables.
+
+email-group_complete-title = Votre groupe est complet
+email-group_complete-text = Votre groupe pour { $event } est complet, et vos billets sont désormais valables.
 
 email-named-title = Votre billet mis à jour
 email-named-text = Votre billet pour { $event } porte désormais un nom. Son code ne change pas.

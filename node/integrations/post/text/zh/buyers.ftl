@@ -31,6 +31,7 @@ email-remark-calendar = 打开附件中的日历文件即可更新日程。
 email-remark-refund_follows = 退款详情将另行通知。
 email-remark-returned_one = 所退门票已失效。
 email-remark-returned = 所退的 { $count } 张门票已失效。
+email-remark-removed = 已从本订单移除：{ $tickets }。
 email-remark-remaining = 本订单剩余门票：{ $tickets }。
 email-remark-basket = 本次购买还包括：{ $event }。
 
@@ -120,6 +121,12 @@ email-exchange-more = 原票款在扣除换票费（如有）后，已用于抵�
 email-resale_bought-title = 转售票购买成功
 email-resale_bought-text = 您已购得“{ $event }”的转售门票，合计 { $amount }。
 email-resale_bought-more = 门票已生成新的二维码，卖家的二维码已失效。
+
+email-changed-title = 门票信息有变
+email-changed-text = 您的“{ $event }”门票的时间或座位名称已变更，请核对。二维码仍然有效。
+
+email-group_complete-title = 拼团成功
+email-group_complete-text = 您的“{ $event }”已成团，门票现已生效。
 
 email-named-title = 门票信息已更新
 email-named-text = 您的“{ $event }”门票已登记持票人姓名，二维码不受影响。

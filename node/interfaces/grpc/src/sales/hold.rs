@@ -91,18 +91,18 @@ impl Unlabelled {
 }
 
 fn ticket_message(sale: &Sale, ticket: &HeldTicket, ticket_type: &str) -> pb::HeldTicket {
-    let product = sale.product_of_type(ticket.place.section, ticket_type);
-    let departure = sale.departure(ticket.place.section);
+    let description = sale.describe_place(ticket.place.section, Some(ticket_type));
+    let times = description.times;
     pb::HeldTicket {
         section: ticket.place.section.into(),
         seat: (!ticket.is_standing).then_some(ticket.place.seat),
         category: ticket.category.into(),
         is_add_on: ticket.is_add_on,
         name: None,
-        entry: crate::inventory::entry_period(&product),
-        starts_ms: Some(product.starts_ms.unwrap_or(0)),
-        is_undated: sale.is_undated(&product),
-        is_timed: product.slot.is_some() || departure.is_some(),
-        departure: departure.map(crate::inventory::stop_time_message),
+        entry: crate::inventory::entry_period(description.kind, times.validity()),
+        starts_ms: Some(times.starts_ms.unwrap_or(0)),
+        is_undated: times.is_undated,
+        is_timed: times.is_timed(),
+        departure: times.departure.map(crate::inventory::stop_time_message),
     }
 }

@@ -160,6 +160,7 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &s
         own_start_ms: ticket.starts_ms.unwrap_or(0),
         is_timed: ticket.slot_starts_ms.max(ticket.departs_ms) > 0,
         last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
+        ..TicketTimes::default()
     });
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
     let (mut first, mut others) = (ticket.seat, ticket.also);

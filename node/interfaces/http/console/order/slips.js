@@ -3,7 +3,7 @@
 import { now } from "../api.js";
 import { h } from "../dom.js";
 import { inLanguage, money, seatName, t, time, word } from "../text.js";
-import { line, qrCode } from "../tickets.js";
+import { line, qrCode, startOf } from "../tickets.js";
 
 /** @typedef {Pick<Page, "event" | "zone">} Performance */
 
@@ -33,7 +33,7 @@ const addressOf = ({ address, vat_number }) =>
  */
 export function ticketSlip({ event, zone }, receipt, ticket) {
   const item = receipt.lines.find((item) => item.ticket === ticket.number);
-  const starts = item?.starts_at ?? event.starts_at;
+  const starts = startOf(event, ticket);
   const amount = item && receipt.currency ? money(item.amount, receipt) : "";
   const price =
     item?.amount && item.tax_ppm && !receipt.lines_include_tax ? t("receipt.before_tax", { amount }) : amount;
@@ -46,7 +46,7 @@ export function ticketSlip({ event, zone }, receipt, ticket) {
       paragraphs(receipt.seller.name),
       h("h2", {}, event.name),
       paragraphs(
-        starts && h("b", {}, time(starts, item?.time_zone ?? zone)),
+        starts && h("b", {}, time(starts, ticket.time_zone ?? zone)),
         item?.valid_until && t("products.valid.until", { until: time(item.valid_until, zone) }),
         event.venue,
       ),
@@ -76,6 +76,11 @@ export function receiptSlip({ event, zone }, receipt) {
     const key = JSON.stringify([nameOf(item), item.amount, item.tax_ppm]);
     groups.set(key, [...(groups.get(key) ?? []), item]);
   }
+  const starts = receipt.lines.flatMap((item) => {
+    const at = item.kind === "ticket" && startOf(event, item);
+    return at ? [{ at, text: time(at, item.time_zone ?? zone) }] : [];
+  });
+  const dates = new Set(starts.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).map(({ text }) => text));
   const items = [...groups.values()].map((alike) => {
     const [first] = alike;
     const places = [...new Set(alike.map(({ place }) => seatName(place)))];
@@ -126,7 +131,7 @@ export function receiptSlip({ event, zone }, receipt) {
       ),
     ),
     customer && h("section", {}, paragraphs(customer.name), addressOf(customer)),
-    h("section", {}, paragraphs(h("b", {}, event.name), event.starts_at && time(event.starts_at, zone), event.venue)),
+    h("section", {}, paragraphs(h("b", {}, event.name), ...dates, event.venue)),
     h("section", {}, items, receipt.lines_include_tax ? [total, taxLines] : [taxLines, total]),
     h(
       "section",

@@ -37,8 +37,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket], jo
         Some(listing) if event.address.is_empty() => cx.name(event, &listing.city),
         _ => event.address.as_str(),
     };
-    let mut visits = timetable::visits(event, &timetable::ticket_times(tickets));
-    timetable::extend_to_arrivals(&mut visits, tickets);
+    let visits = timetable::visits(event, &timetable::ticket_times(tickets));
     let location = if attendance_of(event, tickets) == api::Attendance::Online {
         cx.t("online.place").to_owned()
     } else {
@@ -50,6 +49,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket], jo
     let description = Vec::from_iter(description).join("\n\n");
     let calendar = Calendar {
         entries: calendar::entries(&id, &visits),
+        revision: tickets.first().map_or(0, |ticket| ticket.revision),
         title: cx.title(event),
         location: &location,
         description: &description,
@@ -77,11 +77,12 @@ fn fallback_id(cx: &Context, name: &str, event_id: u64) -> String {
     format!("{name}-{event_id}@{}", cx.origin().rsplit('/').next().unwrap_or_default())
 }
 
+/// Adds the event's own changes to the calendar's revision.
 fn download(cx: &Context, event: &api::Event, name: &str, calendar: Calendar<'_>) -> Reply {
     let id = event.event_id;
     let page = cx.absolute_url(format!("/e/{id}"));
     let calendar = Calendar {
-        revision: calendar::revision(event.reschedulings, event.cancelled),
+        revision: calendar::revision(event.reschedulings + calendar.revision, event.cancelled),
         written_at_ms: now_ms() as i64,
         is_cancelled: event.cancelled,
         url: if calendar.url.is_empty() { &page } else { calendar.url },

@@ -160,11 +160,17 @@ pub fn totals(cx: &Context, basket: &Basket, held: &HeldBasket) -> Markup {
 fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Markup {
     let (sale, price) = (&held.sale, &held.price);
     let mut discounts = Vec::new();
-    let mut types = BTreeMap::<&str, (u32, i64)>::new();
+    let mut types = BTreeMap::<(String, &str), (u32, i64)>::new();
     let tickets = held.hold.tickets.iter();
     let seats = Vec::from_iter(tickets.map(|ticket| seat_name(cx, held, ticket)));
-    for ticket in &price.tickets {
-        let (count, amount) = types.entry(&ticket.ticket_type).or_default();
+    let places = &held.hold.tickets;
+    // With one product, the list of seats has already named it.
+    let names_products =
+        places.len() == price.tickets.len() && places.windows(2).any(|pair| pair[0].section != pair[1].section);
+    for (index, ticket) in price.tickets.iter().enumerate() {
+        let name = places.get(index).filter(|_| names_products).and_then(|place| place.name.as_ref());
+        let product = name.map(|name| cx.section(&sale.event, name)).unwrap_or_default();
+        let (count, amount) = types.entry((product, ticket.ticket_type.as_str())).or_default();
         *count += 1;
         *amount += ticket.list;
         add_parts(&mut discounts, &ticket.off);
@@ -199,8 +205,9 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
             @for same in seats.chunk_by(|a, b| a == b) { br; @if same.len() > 1 { (same.len()) " × " } (same[0]) }
         }
         dl.totals {
-            @for (id, (count, amount)) in types {
-                (row(&format!("{count} × {}", held.type_name(cx, id)), amount))
+            @for ((product, id), (count, amount)) in types {
+                @let label = cx.language().locale().list(&[product, held.type_name(cx, id)]);
+                (row(&format!("{count} × {label}"), amount))
             }
             @for discount in &discounts { (row(&sale.rule_name(cx, &discount.name), -discount.amount)) }
             @for fee in price.fees.iter().filter(|fee| fee.amount > 0) {

@@ -125,6 +125,12 @@ pub struct PrintedTicket {
     pub typed_number: String,
     pub ticket_type: String,
     pub place: String,
+    /// The start of the ticket's time slot, trip or day, if it has its own.
+    pub starts_at: Option<String>,
+    /// The time zone of the stop where a trip begins, if it is not the event's.
+    pub time_zone: Option<String>,
+    /// Whether the ticket has no date of its own, and goes with the others: an add-on, for example.
+    pub is_undated: bool,
     pub holder: String,
     /// Null if the ticket was transferred, is offered for resale, or has only a rotating code.
     pub code: Option<String>,

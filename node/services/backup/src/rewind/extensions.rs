@@ -74,7 +74,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         erased_buyers: _,
         // Undone with the records that they date.
         clock_offsets: _,
+        // Kept, because calendars ignore an entry with a lower sequence number than they have seen.
+        description_revision,
     } = base;
+    *description_revision = last.description_revision.max(*description_revision);
     let has_override = last.holders.records.iter().skip(holders.records.len()).any(|it| it.is_override);
     undone.record_if_changed("holders of accounts", has_override);
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
@@ -234,6 +237,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         erased_buyers: None,
         clock_offsets: last.clock_offsets,
         donations: last.donations,
+        description_revision: last.description_revision,
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
@@ -273,6 +277,8 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         plan: _,
         // `reapply` has merged them, with the postings.
         gift_cards: _,
+        // `rewind` has kept it.
+        description_revision: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.

@@ -1,6 +1,7 @@
 //! Builds the one email that confirms a *basket*, a purchase in several events. The first event sends it, and the
 //! leader of each other event renders that event's section.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -46,9 +47,14 @@ impl Sections {
         }
     }
 
-    /// Returns the sections of a basket's other orders that go to this address.
-    pub async fn collect(&self, basket: &Basket, to: &str, with_files: bool) -> anyhow::Result<Vec<EmailSection>> {
-        let (started, mut sections) = (Instant::now(), Vec::new());
+    /// Returns the sections of a basket's other orders that go to this address, and the date of each by event.
+    pub async fn collect(
+        &self,
+        basket: &Basket,
+        to: &str,
+        with_files: bool,
+    ) -> anyhow::Result<(Vec<EmailSection>, BTreeMap<SaleId, String>)> {
+        let (started, mut sections, mut dates) = (Instant::now(), Vec::new(), BTreeMap::new());
         for part in &basket.parts[1..] {
             let request = RenderSectionRequest {
                 event_id: part.event.0,
@@ -71,6 +77,7 @@ impl Sections {
                 bytes: file.content[..].into(),
             };
             if !section.text.is_empty() {
+                dates.insert(part.event, section.date);
                 sections.push(EmailSection {
                     text: section.text,
                     html: section.html,
@@ -79,7 +86,7 @@ impl Sections {
                 });
             }
         }
-        Ok(sections)
+        Ok((sections, dates))
     }
 
     async fn fetch(&self, request: RenderSectionRequest) -> anyhow::Result<RenderSectionResponse> {
@@ -128,6 +135,7 @@ impl Sections {
             Ok(draft.notice(&context.with_logo(router.cluster()), request.with_files))
         };
         let notice = tokio::task::spawn_blocking(render).await??;
+        let date = notice.as_ref().map(|it| it.details.short_date.clone()).unwrap_or_default();
         let section = notice.map(Notice::into_section).unwrap_or_default();
         let file = |file: Attachment| SectionFile {
             name: file.name,
@@ -135,6 +143,7 @@ impl Sections {
             content: file.bytes.to_vec().into(),
         };
         Ok(RenderSectionResponse {
+            date,
             text: section.text,
             html: section.html,
             inline: section.inline.into_iter().map(file).collect(),
@@ -148,14 +157,21 @@ impl Sections {
 }
 
 /// Names a basket's other events in an email of its first, and gives a confirmation the total of all.
-pub fn describe(notice: &mut Notice, basket: &Basket, router: &ClusterRouter, format: Format) {
+pub fn describe(
+    notice: &mut Notice,
+    basket: &Basket,
+    dates: &BTreeMap<SaleId, String>,
+    router: &ClusterRouter,
+    format: Format,
+) {
     let language = notice.details.languages.find(&notice.language);
-    // A confirmation has the tickets' own times, which for a trip or a time slot differ from the event's start.
+    // For a confirmation, `dates` has the tickets' own times, which for a trip or a time slot differ from the event's start.
     let is_unpaid = matches!(notice.about, NoticeKind::SlowPayment { .. });
     let events = basket.others().filter_map(|part| {
         let event = Performance::of(&router.event(part.event)?);
         let date =
             event.starts_at_ms.filter(|_| is_unpaid).map(|at_ms| language.date("date.short", event.zone.civil(at_ms)));
+        let date = date.or_else(|| dates.get(&part.event).cloned());
         Some(language.list(&[event.title(&notice.language), &date.unwrap_or_default()]))
     });
     let remark = language.fill("remark.basket", &[("event", &Vec::from_iter(events).join("; "))]);

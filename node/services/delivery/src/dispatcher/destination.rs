@@ -202,7 +202,11 @@ impl Destination {
         event.decrypt(draft)?;
         let sections = event.sections.collect(&basket, &draft.to.mail, !is_webhook(&self.config));
         // Another event's outage delays only this message.
-        sections.await.map_err(|error| DeliveryError::Deferred { why: format!("{error:#}").into(), after: None })
+        let (sections, dates) = sections
+            .await
+            .map_err(|error| DeliveryError::Deferred { why: format!("{error:#}").into(), after: None })?;
+        draft.basket_dates = dates;
+        Ok(sections)
     }
 
     fn send(
@@ -221,7 +225,7 @@ impl Destination {
         let mut message = draft.render(context, &self.config, previous);
         drop(rendering);
         if let (Some(notice), Some(basket)) = (&mut message.notice, &draft.basket) {
-            basket::describe(notice, basket, &event.router, format_for(&self.config));
+            basket::describe(notice, basket, &draft.basket_dates, &event.router, format_for(&self.config));
         }
         if let (Some(notice), PayloadKind::Email) = (&message.notice, self.config.carries) {
             sections.extend(super::opt_in::section(&event.router, event.sale.id(), draft, notice));

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use onsale_api::prices::price_message;
 use onsale_api::sets::set_of;
-use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::ids::{OrderId, SaleId, SeatRef};
 use onsale_core::inventory::StopTime;
 use onsale_core::order::Order;
-use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::outcome::SeatRuns;
+use onsale_core::product::ProductKind;
 use onsale_core::rejection::{Phase, Rejection};
 use onsale_core::ticket::{Ticket, TicketNumber};
 use onsale_domain::Sale;
@@ -22,6 +23,7 @@ use onsale_domain::orders::vault::Envelope;
 use onsale_domain::returns::contract::Contract;
 use onsale_domain::sale::HoldLookup;
 use onsale_domain::sale::after_sale::{EventStatus, Reversal};
+use onsale_domain::tickets::description::Description;
 use onsale_engine::privacy::Decryptor;
 use onsale_post::IssueReason;
 use onsale_units::visit::TicketTimes;
@@ -44,9 +46,11 @@ pub struct Facts {
     /// `None` unless the message confirms a purchase to its buyer.
     pub contract: Option<Contract>,
     pub tickets: Vec<TicketFacts>,
-    /// The arrival of each trip that has a timetable.
-    pub arrivals: BTreeMap<TicketNumber, StopTime>,
-    /// The departure of each section in which such a trip begins.
+    /// The places that a refund or a cancellation has taken out of the order, if the message is about them.
+    pub returned: Vec<(SeatRef, Description)>,
+    /// See `Sale::description_revision`.
+    pub revision: u32,
+    /// The departure of each section in which a trip with a timetable begins.
     pub departures: BTreeMap<u16, StopTime>,
     /// The stage of the group booking that the order belongs to, if any.
     pub group: Option<GroupStage>,
@@ -110,6 +114,8 @@ pub enum Occasion {
     MembershipEnding {
         ends_ms: u64,
     },
+    /// The amount that is refunded, because an exchange of the order's tickets failed.
+    ExchangeFailed(i64),
     WaitlistJoined,
     WaitlistReserved {
         until_ms: u64,
@@ -149,8 +155,8 @@ pub struct Purchase {
 #[derive(Clone, Default)]
 pub struct Bill {
     pub currency: String,
-    /// The number of tickets for each type and price.
-    pub tickets: BTreeMap<(TypeNames, i64), i64>,
+    /// The number of tickets for each product, type and price.
+    pub tickets: BTreeMap<(Sections, TypeNames, i64), i64>,
     pub fees: Vec<(String, i64)>,
     pub premium: i64,
     pub tax: i64,
@@ -160,6 +166,9 @@ pub struct Bill {
     /// The amount that the buyer paid on top of the old tickets, including the exchange fee.
     pub for_exchange: i64,
 }
+
+/// The first and the last section of a ticket, which name its product. They differ only for a trip.
+pub type Sections = (u16, u16);
 
 /// A ticket type's names by language, followed by its ID.
 pub type TypeNames = Vec<(String, String)>;
@@ -190,6 +199,7 @@ pub struct Terms {
     pub is_timed: bool,
     pub is_undated: bool,
     pub last_entry_ms: u64,
+    pub arrival: Option<StopTime>,
 }
 
 impl TicketFacts {
@@ -200,7 +210,12 @@ impl TicketFacts {
             own_start_ms: self.terms.own_start_ms.unwrap_or(0),
             is_timed: self.terms.is_timed,
             last_entry_ms: self.terms.last_entry_ms,
+            arrives_ms: self.terms.arrival.as_ref().map_or(0, |stop| stop.at_ms),
         })
+    }
+
+    pub fn sections(&self) -> Sections {
+        (self.ticket.place.section, self.ticket.last_section)
     }
 }
 
@@ -300,10 +315,14 @@ impl Facts {
             OutboxTopic::PassShortened => (shortened_passes(sale, sale.tickets(order()?.id).ok()?)?, None),
             OutboxTopic::MembershipEnding { place } => {
                 let card = sale.card_to_renew(ticket(place))?;
-                let (_, ends_ms) = *sale.product_of_ticket(&sale.ticket(card.number).ok()?).periods.last()?;
+                let (_, ends_ms) = sale.describe(&sale.ticket(card.number).ok()?).times.validity();
                 (Occasion::MembershipEnding { ends_ms }, Some(place))
             }
             OutboxTopic::GiftCardSent { place } => (Occasion::Issued(IssueReason::GiftCard), Some(place)),
+            OutboxTopic::TicketsChanged => (Occasion::Issued(IssueReason::Changed), None),
+            OutboxTopic::GiftChanged { place } => (Occasion::Issued(IssueReason::Changed), Some(place)),
+            OutboxTopic::ExchangeFailed { amount } => (Occasion::ExchangeFailed(amount), None),
+            OutboxTopic::GroupComplete => (Occasion::Issued(IssueReason::GroupComplete), None),
             OutboxTopic::HolderNamed { place } => (Occasion::Issued(IssueReason::Named), Some(place)),
             OutboxTopic::GiftCameBack { place } => (Occasion::GiftCameBack(ticket(place)), Some(place)),
             OutboxTopic::Given { place, .. } if sale.invitee(ticket(place)).is_some() => {
@@ -331,6 +350,7 @@ impl Facts {
         let mut facts = Facts {
             occasion,
             at_ms: entry.at_ms,
+            revision: sale.description_revision(),
             starts_at_ms: sale.after_sale_header().schedule.and_then(|schedule| schedule.starts_at_ms),
             ..Facts::default()
         };
@@ -347,12 +367,17 @@ impl Facts {
             Occasion::SlowPayment(_) => facts.is_section_cancelled = status != EventStatus::Cancelled,
             Occasion::Issued(IssueReason::GiftCard) => facts.encrypted_card_giver = sale.contact(order()?.id).cloned(),
             Occasion::Reversal(..) | Occasion::GiftCancelled => {
-                facts.add_cancelled_sections(sale, order()?.id, entry.at_ms);
+                facts.add_reversal(sale, order()?.id, entry.at_ms);
+            }
+            Occasion::Cancelled if facts.tickets.is_empty() => {
+                let heads = sale.primary_places(&order()?.seats);
+                facts.returned = describe_places(sale, heads.as_slice().iter().map(|run| (run.section, run.first)));
             }
             _ => {}
         }
         let sections = facts.tickets.iter().map(|it| it.ticket.place.section);
         let sections = sections.chain(facts.own_starts_ms.iter().map(|(section, _)| *section));
+        let sections = sections.chain(facts.returned.iter().map(|(place, _)| place.section));
         facts.departures = sections.filter_map(|section| Some((section, sale.departure(section)?))).collect();
         facts.online = OnlineFacts::read(sale, facts.tickets.iter().map(|it| it.ticket));
         if !facts.occasion.has_codes() {
@@ -361,18 +386,16 @@ impl Facts {
         Some(facts)
     }
 
-    /// Gives a message about cancelled sections their start times, instead of those of the remaining tickets.
-    fn add_cancelled_sections(&mut self, sale: &Sale, order: OrderId, at_ms: u64) {
+    /// Adds the places that a reversal took back, so that its message has their times instead of the remaining ones'.
+    fn add_reversal(&mut self, sale: &Sale, order: OrderId, at_ms: u64) {
         let reversal = match &self.occasion {
             Occasion::Reversal(reversal, _) => Some(reversal),
             _ => sale.reversals(order).iter().rfind(|it| it.at_ms == at_ms),
         };
-        let Some(reversal) = reversal.filter(|it| sale.is_section_refund(order, it)) else {
-            return;
-        };
-        let runs = reversal.seats.iter().map(|&(section, first)| SeatRun { section, count: 1, first });
-        self.own_starts_ms = own_starts_of(sale, &SeatRuns::Many(runs.collect()));
-        self.is_section_cancelled = true;
+        if let Some(reversal) = reversal.filter(|it| it.tickets > 0) {
+            self.is_section_cancelled = sale.is_section_refund(order, reversal);
+            self.returned = describe_places(sale, reversal.seats.iter().copied());
+        }
     }
 
     pub(crate) fn decrypt(&mut self, decryptor: &Decryptor) -> Result<(), Rejection> {
@@ -456,8 +479,6 @@ impl Facts {
         self.is_rotating_only = sale.is_rotating_only(order.id);
         self.has_new_seats = sale.moved_ticket_numbers(order.id).is_some();
         self.is_bank_transfer = sale.is_paid_by_transfer(order.id);
-        let arrival = |it: &TicketFacts| Some((it.ticket.number, sale.stop_time(it.ticket.trip?.to)?));
-        self.arrivals = tickets.iter().filter_map(arrival).collect();
         self.tickets = tickets;
         Some(())
     }
@@ -493,20 +514,21 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
         let (refunds, refunds_fees) = sale.refund_terms(&ticket);
         // An exchange can have ended some tiers for single tickets.
         let ends_ms = Vec::from_iter(refunds.iter().map(|(end_ms, _)| *end_ms));
-        let period = sale.card_period(&ticket);
-        let terms = cache.entry((ticket.place.section, ticket.kind, ends_ms, period)).or_insert_with(|| {
+        let Description { kind: product, section, times, holder } = sale.describe(&ticket);
+        let key = (section, ticket.last_section, ticket.kind, ends_ms, times.validity());
+        let terms = cache.entry(key).or_insert_with(|| {
             let kind = priced.and_then(|priced| priced.price_list.list.types.get(usize::from(ticket.kind?)));
             let mut names = kind.map(|kind| kind.names.clone()).unwrap_or_default();
             names.extend(kind.map(|kind| (String::new(), kind.id.clone())));
-            let product = sale.product_of_ticket(&ticket);
             Arc::new(Terms {
-                is_timed: product.slot.is_some() || sale.departs_ms(ticket.place.section).is_some(),
-                is_undated: sale.is_undated(&product),
-                last_entry_ms: product.validity().1,
+                is_timed: times.is_timed(),
+                is_undated: times.is_undated,
+                last_entry_ms: times.validity().1,
                 names,
                 // A membership card has a period, but is not an appointment.
-                own_start_ms: product.starts_ms.filter(|_| period.is_none()),
-                entry_ms: product.periods,
+                own_start_ms: times.starts_ms.filter(|_| product != ProductKind::Membership),
+                entry_ms: times.periods,
+                arrival: times.arrival,
                 refunds,
                 refunds_fees,
             })
@@ -516,14 +538,15 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
             number_ending: sale.number_ending(ticket.number),
             terms: Arc::clone(terms),
             price: priced.and_then(|priced| Some(priced.price.tickets.get(index)?.price)),
-            // A membership card without a holder is in its member's name.
-            encrypted_holder: sale
-                .holder(ticket.number)
-                .cloned()
-                .or_else(|| sale.member_card(&ticket, sale.now_ms())?.contact),
+            encrypted_holder: holder,
             holder: String::new(),
         }
     }))
+}
+
+/// Describes places, given as a section and a seat, that have no ticket any more.
+fn describe_places(sale: &Sale, places: impl Iterator<Item = (u16, u32)>) -> Vec<(SeatRef, Description)> {
+    places.map(|(section, seat)| (SeatRef { section, seat }, sale.describe_place(section, None))).collect()
 }
 
 /// Returns the start times of seats that have no tickets.
@@ -557,7 +580,7 @@ fn bill(sale: &Sale, order: &Order, tickets: &[TicketFacts]) -> Option<Bill> {
     let premium = sale.premium(order.id);
     let mut lines = BTreeMap::new();
     for item in tickets {
-        *lines.entry((item.terms.names.clone(), item.price.unwrap_or(0))).or_default() += 1;
+        *lines.entry((item.sections(), item.terms.names.clone(), item.price.unwrap_or(0))).or_default() += 1;
     }
     let vouchers = sale.funds(order.id).into_iter().filter(|fund| sale.source_kind(fund.source) == SourceKind::Voucher);
     let is_exchange = matches!(purchase_occasion(sale, order), Occasion::Issued(IssueReason::Exchange));

@@ -1,5 +1,7 @@
 //! Writes the price and the refund terms in an email or SMS.
 
+use std::collections::BTreeSet;
+
 use onsale_core::price::WHOLE_PPM;
 use onsale_post::PriceLine;
 
@@ -53,8 +55,12 @@ impl Writer<'_> {
         };
         let optional = |key: &str, amount: i64| (amount != 0).then(|| line(self.language.text(key), amount));
         let mut lines = Vec::new();
-        for ((names, price), count) in &bill.tickets {
-            lines.push(line(&format!("{count} × {}", self.type_name(names)), price * count));
+        let products = BTreeSet::from_iter(bill.tickets.keys().map(|(sections, ..)| *sections));
+        for ((sections, names, price), count) in &bill.tickets {
+            // With one product, the tickets have already named it.
+            let product = if products.len() > 1 { self.product_name(*sections) } else { String::new() };
+            let label = self.language.list(&[product, self.type_name(names)]);
+            lines.push(line(&format!("{count} × {label}"), price * count));
         }
         for (name, amount) in bill.fees.iter().filter(|(_, amount)| *amount != 0) {
             lines.push(line(self.context.performance.translate(name, self.tag), *amount));
@@ -70,7 +76,7 @@ impl Writer<'_> {
         lines
     }
 
-    /// Describes the refund terms: once if all tickets share them, or else for each ticket type and date.
+    /// Describes the refund terms: once if all tickets share them, or else for each product and ticket type.
     pub(super) fn refund_terms(&self) -> Vec<String> {
         let bill = self.bill().filter(|bill| bill.total > 0 && self.facts.gift_cards.is_empty());
         let (Some(purchase), Some(bill)) = (&self.facts.purchase, bill) else {
@@ -81,17 +87,16 @@ impl Writer<'_> {
             let time = self.date("date.short", until_ms);
             lines.push(language.fill("terms.moved", &[("time", &time)]));
         }
-        let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|item| &*item.terms));
+        let mut distinct = Vec::from_iter(self.facts.tickets.iter().map(|item| (item.sections(), &*item.terms)));
         distinct.dedup();
-        let is_uniform = distinct.windows(2).all(|pair| pair[0].refunds == pair[1].refunds);
-        for terms in distinct {
+        let is_uniform = distinct.windows(2).all(|pair| pair[0].1.refunds == pair[1].1.refunds);
+        for (sections, terms) in distinct {
             let tiers = self.tiers(terms, bill);
             if is_uniform {
                 lines.extend(tiers);
                 break;
             }
-            let date = terms.own_start_ms.map_or_else(String::new, |at_ms| self.date("date.short", at_ms));
-            let label = language.list(&[self.type_name(&terms.names), date]);
+            let label = language.list(&[self.product_name(sections), self.type_name(&terms.names)]);
             let line = language.labelled(&label, &language.paragraph(&tiers));
             if !tiers.is_empty() && !lines.contains(&line) {
                 lines.push(line);

@@ -27,7 +27,9 @@ impl Writer<'_> {
         } else if let Some(name) = self.season_name() {
             details.remarks.insert(0, language.text("remark.season_code").to_owned());
             // A change of date or seat concerns only this event.
-            if let NoticeKind::Issued { total, .. } = &mut notice.about {
+            if let NoticeKind::Issued { total, .. } = &mut notice.about
+                && !matches!(facts.occasion, Occasion::Issued(onsale_post::IssueReason::Changed))
+            {
                 notice.event = name.to_owned();
                 (details.dates, details.short_date) = (self.season_dates(), String::new());
                 details.calendar = Default::default();

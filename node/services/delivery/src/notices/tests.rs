@@ -88,7 +88,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
     let count = i64::from(count);
     let bill = Bill {
         currency: "EUR".into(),
-        tickets: [((names, 4_500), count)].into(),
+        tickets: [(((0, 0), names, 4_500), count)].into(),
         fees: vec![("Booking fee".into(), 200 * count)],
         tax: 326 * count,
         total: 4_700 * count,
@@ -159,6 +159,8 @@ fn samples() -> Vec<(&'static str, Facts, &'static str)> {
     vec![
         ("confirmation", confirmation, "The total is €94.00"),
         ("named", issued(IssueReason::Named), "now has a name"),
+        ("changed", issued(IssueReason::Changed), "Their codes stay valid"),
+        ("group-complete", issued(IssueReason::GroupComplete), "now valid"),
         ("season", issued(IssueReason::Season), "season ticket"),
         ("exchange", issued(IssueReason::Exchange), "Your exchange"),
         ("reissue", reissue, "old code no longer works"),
@@ -524,18 +526,68 @@ fn trip_ends_at_its_arrival() {
     let mut facts = facts(Occasion::Confirmation, 1);
     let terms = Arc::make_mut(&mut facts.tickets[0].terms);
     (terms.own_start_ms, terms.is_timed) = (Some(START_MS), true);
-    let (number, section) = (facts.tickets[0].ticket.number, facts.tickets[0].ticket.place.section);
-    facts.arrivals = [(number, StopTime { at_ms: START_MS + 3 * HOUR_MS, zone: None })].into();
+    terms.arrival = Some(StopTime { at_ms: START_MS + 3 * HOUR_MS, zone: None });
+    let section = facts.tickets[0].ticket.place.section;
     let email = email_as(Format::Email, &facts);
     assert!(email.text.contains("19:30 – 22:30"), "{}", email.text);
     assert!(calendar(&email).contains("DTEND:20310301T213000Z"));
 
     let in_zone = |at_ms, zone: &str| StopTime { at_ms, zone: Some(zone.into()) };
     facts.departures = [(section, in_zone(START_MS, "Europe/London"))].into();
-    facts.arrivals = [(number, in_zone(START_MS + 3 * HOUR_MS, "Europe/Helsinki"))].into();
+    Arc::make_mut(&mut facts.tickets[0].terms).arrival = Some(in_zone(START_MS + 3 * HOUR_MS, "Europe/Helsinki"));
     let details = write(&facts, &context(), &recipient("en"), Format::Text).details;
     assert_eq!(details.dates, ["Saturday, 1 March 2031 at 18:30 (Europe/London) – 23:30 (Europe/Helsinki)"]);
     assert!(details.short_date.contains("18:30"), "{}", details.short_date);
+}
+
+#[test]
+fn refund_names_what_was_returned_and_cancels_only_visits_that_have_ended() {
+    use onsale_domain::tickets::description::{Description, Times};
+
+    let reversal =
+        Reversal { reason: ReversalReason::Requested, tickets: 1, to_provider: 4_500, ..Reversal::default() };
+    let mut facts = facts(Occasion::Reversal(reversal, EventStatus::AsPlanned), 1);
+    let returned = |starts_ms| {
+        let times = Times { starts_ms, slot_starts_ms: starts_ms, ..Times::default() };
+        let description = Description { kind: ProductKind::Seats, section: 0, times, holder: None };
+        vec![(SeatRef { section: 0, seat: 5 }, description)]
+    };
+    facts.returned = returned(None);
+    let email = email_as(Format::Email, &facts);
+    assert!(email.text.contains("No longer in this order: Stalls, Row 6, Seat 23."), "{}", email.text);
+    assert!(email.attachments.is_empty(), "the other ticket keeps the calendar entry");
+
+    (facts.returned, facts.revision) = (returned(Some(START_MS + DAY_MS)), 2);
+    for (is_section_cancelled, sequence) in [(false, "SEQUENCE:2"), (true, "SEQUENCE:3")] {
+        facts.is_section_cancelled = is_section_cancelled;
+        let email = email_as(Format::Email, &facts);
+        assert!(email.subject.ends_with("2 Mar 2031, 19:30"), "{}", email.subject);
+        let file = calendar(&email);
+        assert!(["07-1-1", "STATUS:CANCELLED", sequence].iter().all(|line| file.contains(line)), "{file}");
+    }
+}
+
+#[test]
+fn several_products_are_named_with_their_prices_and_terms() {
+    let (mut facts, mut context) = (facts(Occasion::Confirmation, 2), context());
+    Arc::make_mut(&mut context.map).sections.push(Section { name: "Camping".into(), ..Section::default() });
+    let camping = &mut facts.tickets[1];
+    (camping.ticket.place, camping.ticket.last_section) = (SeatRef { section: 1, seat: 0 }, 1);
+    Arc::make_mut(&mut camping.terms).refunds.clear();
+    let names = camping.terms.names.clone();
+    let bill = facts.purchase.as_mut().unwrap().bill.as_mut().unwrap();
+    bill.tickets = [(((0, 0), names.clone(), 4_500), 1), (((1, 1), names, 1_250), 1)].into();
+    let text = write(&facts, &context, &recipient("en"), Format::Text).email().text;
+    for words in ["1 × Stalls, Adult: €45.00", "1 × Camping, Adult: €12.50", "Camping, Adult: No refund"] {
+        assert!(text.contains(words), "{words} is not in {text}");
+    }
+}
+
+#[test]
+fn failed_exchange_names_its_refund_and_has_no_codes() {
+    let email = email_as(Format::Email, &facts(Occasion::ExchangeFailed(1_200), 1));
+    assert!(email.text.contains("refunding your payment of €12.00") && email.text.contains("original tickets"));
+    assert!(email.attachments.is_empty() && email.inline.is_empty());
 }
 
 #[test]

@@ -1,7 +1,11 @@
 //! Formats the dates of an email or SMS in the time zone of the venue or stop, and builds its calendar entries.
 
+use std::collections::BTreeSet;
+
+use onsale_api::description::ticket_times;
 use onsale_api::time_zone::Zone;
 use onsale_core::inventory::StopTime;
+use onsale_domain::sale::after_sale::{EventStatus, ReversalReason};
 use onsale_post::{Calendar, CalendarEntry};
 use onsale_units::calendar;
 use onsale_units::visit::{TicketTimes, Visit};
@@ -72,31 +76,37 @@ impl Writer<'_> {
         Visit::of_event(starts_ms, listed.ends_ms)
     }
 
-    /// Returns each time at which the recipient is expected.
+    /// Returns the times that the message is about: those of the returned places, or else each time at which the
+    /// recipient is expected.
     pub(super) fn visits(&self) -> Vec<Visit> {
-        let facts = self.facts;
-        // Held, refunded and cancelled seats have no tickets, so only their starts are known.
+        let (facts, returned) = (self.facts, self.returned_visits());
+        if !returned.is_empty() {
+            return returned;
+        }
+        // Held seats have no tickets, so only their starts are known.
         let starts = facts.own_starts_ms.iter().map(|&(section, own_start_ms)| TicketTimes {
             section: section.into(),
             own_start_ms,
             is_timed: true,
-            last_entry_ms: 0,
+            ..TicketTimes::default()
         });
-        let tickets = facts.tickets.iter().filter(|_| !facts.is_section_cancelled);
-        let times = Vec::from_iter(tickets.filter_map(TicketFacts::times).chain(starts));
-        let mut visits = self.event_visit().of_tickets(&times);
-        for item in &facts.tickets {
-            self.extend_to_arrival(&mut visits, item);
-        }
-        visits
+        let times = Vec::from_iter(facts.tickets.iter().filter_map(TicketFacts::times).chain(starts));
+        self.event_visit().of_tickets(&times)
     }
 
-    fn extend_to_arrival(&self, visits: &mut [Visit], item: &TicketFacts) {
-        if let Some(arrival) = self.facts.arrivals.get(&item.ticket.number)
-            && let Some(visit) = visits.iter_mut().find(|it| Some(it.starts_ms as u64) == item.terms.own_start_ms)
-        {
-            visit.ends_ms = visit.ends_ms.max(arrival.at_ms as i64);
-        }
+    fn returned_visits(&self) -> Vec<Visit> {
+        let dated = self.facts.returned.iter().filter(|(_, it)| !it.times.is_undated);
+        let times = Vec::from_iter(dated.map(|(_, it)| ticket_times(it)));
+        if times.is_empty() { Vec::new() } else { self.event_visit().of_tickets(&times) }
+    }
+
+    /// Returns the visits of returned places for which the order has no other ticket.
+    fn ended_visits(&self) -> Vec<Visit> {
+        let (event, mut visits) = (self.event_visit(), self.returned_visits());
+        let remaining = self.facts.tickets.iter().filter_map(TicketFacts::times);
+        let starts = BTreeSet::from_iter(remaining.map(|it| event.of_ticket(it).starts_ms));
+        visits.retain(|visit| !starts.contains(&visit.starts_ms));
+        visits
     }
 
     fn departure_zone(&self, visit: &Visit) -> Option<Zone> {
@@ -119,7 +129,8 @@ impl Writer<'_> {
         let Some(ends_ms) = visit.end_ms() else {
             return from;
         };
-        let to_zone = self.facts.arrivals.values().find(|it| it.at_ms as i64 == ends_ms).and_then(own_zone);
+        let mut arrivals = self.facts.tickets.iter().filter_map(|it| it.terms.arrival.as_ref());
+        let to_zone = arrivals.find(|it| it.at_ms as i64 == ends_ms).and_then(own_zone);
         let day = |zone: Option<&Zone>, at_ms| zone.unwrap_or(&self.context.performance.zone).civil(at_ms).date();
         let is_one_day = day(from_zone.as_ref(), visit.starts_ms) == day(to_zone.as_ref(), ends_ms);
         let to = self.stop_date(if is_one_day { "date.time" } else { "date.long" }, ends_ms, to_zone.as_ref());
@@ -131,8 +142,7 @@ impl Writer<'_> {
     }
 
     pub(super) fn ticket_date(&self, item: &TicketFacts) -> Option<String> {
-        let mut visits = self.event_visit().of_tickets(&[item.times()?]);
-        self.extend_to_arrival(&mut visits, item);
+        let visits = self.event_visit().of_tickets(&[item.times()?]);
         visits.first().map(|it| self.visit_text(it))
     }
 
@@ -155,11 +165,25 @@ impl Writer<'_> {
     }
 
     pub(super) fn calendar(&self) -> Calendar {
-        let is_cancelled = matches!(self.facts.occasion, Occasion::Cancelled);
-        if !is_cancelled && !self.facts.occasion.has_codes() {
-            return Calendar::default();
-        }
-        let entries = calendar::entries(&self.context.calendar_id, &self.visits());
+        let facts = self.facts;
+        let visits = match &facts.occasion {
+            // A cancelled event has its own message, and the new order of an exchange may have the same entry.
+            Occasion::Reversal(reversal, status)
+                if *status != EventStatus::Cancelled
+                    && reversal.credit == 0
+                    && reversal.reason != ReversalReason::Goodwill =>
+            {
+                self.ended_visits()
+            }
+            Occasion::GiftCancelled => self.ended_visits(),
+            Occasion::Cancelled => self.visits(),
+            occasion if occasion.has_codes() => self.visits(),
+            _ => return Calendar::default(),
+        };
+        // A returned visit can be bought again, and its entry must then come back. So it keeps its sequence number,
+        // and the later timestamp decides (RFC 5546, section 2.1.5).
+        let is_final = facts.is_section_cancelled || matches!(facts.occasion, Occasion::Cancelled);
+        let entries = calendar::entries(&self.context.calendar_id, &visits);
         let entries = entries.into_iter().map(|(id, visit)| CalendarEntry {
             id,
             starts_at_ms: visit.starts_ms,
@@ -168,7 +192,8 @@ impl Writer<'_> {
         let reschedule_count = self.context.performance.last_move.as_ref().map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
-            revision: calendar::revision(reschedule_count, is_cancelled),
+            revision: calendar::revision(reschedule_count + facts.revision, is_final),
+            is_cancelled: !facts.occasion.has_codes(),
             written_at_ms: self.facts.at_ms as i64,
         }
     }

@@ -202,6 +202,8 @@ pub struct ReceiptLine {
     /// The time zone of the stop where a trip begins, if it is not the event's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    /// Whether the ticket has no date of its own, and goes with the others: an add-on, for example.
+    pub is_undated: bool,
     /// The last time of entry, if the ticket is valid for more than a day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
