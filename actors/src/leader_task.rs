@@ -47,7 +47,9 @@ impl LeaderTask {
                 let (halt, providers) = (context.halt_switch.clone(), Arc::clone(&context.providers));
                 return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
-            LeaderTask::Outbox => outbox_worker::run(sale, Arc::clone(&context.destinations)).boxed(),
+            LeaderTask::Outbox => {
+                outbox_worker::run(sale, Arc::clone(&context.destinations), Arc::clone(&context.pass_updater)).boxed()
+            }
             LeaderTask::Payments => payment_worker::run(sale, Arc::clone(&context.providers)).boxed(),
             LeaderTask::Series => series_worker::run(sale, Arc::clone(&context.series_editor)).boxed(),
             LeaderTask::Relay => relay::run(sale, Arc::clone(&context.events)).boxed(),

@@ -5,6 +5,8 @@
 //! the outbox. The sale stores the progress of both, so the next leader continues. Each destination has its own task,
 //! so one that is down delays no other.
 
+pub mod passes;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard, OnceLock};
 use std::time::Duration;
@@ -12,6 +14,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::OutboxCursor;
+use onsale_domain::orders::saved_passes::Wallet;
 use onsale_units::lock;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
@@ -76,14 +79,15 @@ pub(crate) async fn pause(sales: Vec<SaleHandle>) {
 }
 
 /// Runs until the sale has nothing to deliver or sweep, or this replica no longer leads it.
-pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
+pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot, updater: passes::UpdaterSlot) {
+    let mut wallets: BTreeMap<Wallet, JoinHandle<()>> = BTreeMap::new();
     let mut tasks: BTreeMap<String, JoinHandle<()>> = BTreeMap::new();
     loop {
         let read = sale.read_as_leader(|sale, now_ms| {
             let due = Vec::from_iter(sale.pending_destinations().map(|it| it.destination.clone()));
-            sale.has_background_work().then(|| (sale.is_sweep_due(now_ms), due))
+            sale.has_background_work().then(|| (sale.is_sweep_due(now_ms), due, sale.has_due_passes()))
         });
-        let Ok(Some(Some((is_sweep_due, names)))) = read.await else {
+        let Ok(Some(Some((is_sweep_due, names, has_due_passes)))) = read.await else {
             break;
         };
         tasks.retain(|_, task| !task.is_finished());
@@ -93,12 +97,19 @@ pub(crate) async fn run(sale: SaleHandle, destinations: DestinationsSlot) {
                 tasks.entry(name).or_insert_with_key(spawn);
             }
         }
+        wallets.retain(|_, task| !task.is_finished());
+        if let Some(updater) = updater.get().filter(|_| has_due_passes) {
+            for wallet in [Wallet::Apple, Wallet::Google] {
+                let spawn = || tokio::spawn(passes::drain(sale.clone(), Arc::clone(updater), wallet));
+                wallets.entry(wallet).or_insert_with(spawn);
+            }
+        }
         // After a successful sweep, continue with the next batch at once.
         if !(is_sweep_due && propose(&sale, Service::SweepOrders.into()).await) {
             sleep(POLL_INTERVAL).await;
         }
     }
-    tasks.values().for_each(JoinHandle::abort);
+    tasks.values().chain(wallets.values()).for_each(JoinHandle::abort);
     sale.shared.leader_tasks.mark_stopped(LeaderTask::Outbox);
 }
 

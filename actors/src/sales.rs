@@ -121,6 +121,7 @@ impl Sales {
             faults,
             providers: Default::default(),
             destinations: Default::default(),
+            pass_updater: Default::default(),
             series_editor: Default::default(),
             sellers: Default::default(),
             events: Default::default(),
@@ -208,6 +209,10 @@ impl Sales {
 
     pub fn set_destinations(&self, destinations: Arc<dyn crate::outbox_worker::Destinations>) {
         let _already_set = self.context.destinations.set(destinations);
+    }
+
+    pub fn set_pass_updater(&self, updater: Arc<dyn crate::outbox_worker::passes::PassUpdater>) {
+        let _already_set = self.context.pass_updater.set(updater);
     }
 
     /// Sets the client with which a sale reaches other actors.

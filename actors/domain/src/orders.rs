@@ -14,6 +14,7 @@ pub mod parties;
 pub mod partner_feed;
 mod payments;
 pub mod purchase;
+pub mod saved_passes;
 pub mod season_part;
 pub(crate) mod season_table;
 pub mod ticket_numbers;

@@ -7,6 +7,7 @@ mod describe_visitor;
 pub mod description;
 mod gifts;
 mod guests;
+pub mod passes;
 mod reissue_ticket;
 mod resend_order;
 mod resolve_messages;

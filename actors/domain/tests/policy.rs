@@ -43,6 +43,7 @@ mod referrals;
 mod renewals;
 mod returns;
 mod reversals;
+mod saved_passes;
 mod schedule;
 mod shared_codes;
 mod shop;

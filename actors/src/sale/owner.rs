@@ -61,6 +61,7 @@ pub(crate) struct SaleContext {
     pub providers: payment_worker::ProvidersSlot,
     /// The services that deliver notifications.
     pub destinations: crate::outbox_worker::DestinationsSlot,
+    pub pass_updater: crate::outbox_worker::passes::UpdaterSlot,
     pub series_editor: crate::series_worker::SeriesEditorSlot,
     pub sellers: super::sellers::SellerSourceSlot,
     pub events: crate::relay::SaleClientSlot,

@@ -151,6 +151,7 @@ messages! {
     109 RevokeTokenRequest => query::<pb::RevokeTokenRequest>;
     110 ListRevokedTokensRequest => query::<pb::ListRevokedTokensRequest>;
     111 WithdrawOrderRequest => query::<pb::WithdrawOrderRequest>;
+    112 SyncApplePassRequest => query::<pb::SyncApplePassRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

@@ -212,6 +212,7 @@ impl Engine {
             tracer.clone(),
             Arc::clone(&waits),
         );
+        sales.set_pass_updater(partners.pass_updater());
         Ok(Engine {
             sales,
             router,

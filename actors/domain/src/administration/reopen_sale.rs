@@ -41,6 +41,7 @@ impl Sale {
         self.extensions.erased_buyers = None;
         self.forget_season_orders();
         self.clear_season_cards();
+        self.extensions.saved_passes = None;
         self.forget_imported_orders();
         self.clear_renewals(changes);
         self.reset_purchases();

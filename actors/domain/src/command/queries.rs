@@ -16,6 +16,7 @@ use crate::reconciliation::bank::GetTransfers;
 use crate::reconciliation::payment_records::GetPaymentRecords;
 use crate::returns::withdraw_order::QuoteWithdrawal;
 use crate::sale::Sale;
+use crate::tickets::passes::GetDevicePasses;
 
 impl Sale {
     /// Runs an encoded query of an event or an organiser. Returns `None` if it is unknown or malformed.
@@ -30,6 +31,7 @@ impl Sale {
         }
         dispatch! {
             GetOldTickets GetOverview GetPart ListHolders FindUnavailable GetRenewal QuoteRefund GetTransfers
+            GetDevicePasses
             SellsGiftCards GetFee GetPaymentAccounts GetPaymentRecords GetPolicy GetReferralCodes SumReferrals
             GetCost QuoteTradeIn GetProgress QuoteWithdrawal
         }

@@ -44,6 +44,7 @@ use crate::holds::buyer_limits::{BuyerCheck, EmailTags};
 use crate::holds::cart::CounterCart;
 use crate::money::Creditor;
 use crate::orders::outbox::{Attempts, Delivery};
+use crate::orders::saved_passes::PassId;
 use crate::orders::season_part::{DisputeStatus, Terms};
 use crate::orders::till::Tender;
 use crate::orders::vault::{DisclosureKind, Envelope, Terms as Privacy};
@@ -440,6 +441,16 @@ with_organiser_commands! {
     154 EndGift "end_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, gift: u32, by_giver: bool }
         seasons: sale.commitments().check_unpinned_order(*order), apply: sale.end_gift(partner, *order, *place, *gift, *by_giver);
+    // A node sends these two, after it has checked that the caller holds the pass.
+    250 SavePass "save_pass" Operator Neither Repeated Other 5 =>
+        { pass: PassId, push_token: String, language: String }
+        seasons: Ok(()), apply: sale.save_pass(*pass, push_token, language);
+    251 ForgetPass "forget_pass" Operator Neither Repeated Other 5 =>
+        { pass: PassId }
+        seasons: Ok(()), apply: sale.forget_pass(*pass);
+    252 RecordPassUpdates "record_pass_updates" Leader Neither Repeated Other 5 =>
+        { updated: Vec<(PassId, u64)>, gone: Vec<(PassId, u64)> }
+        seasons: Ok(()), apply: sale.record_pass_updates(updated, gone);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
             hold: HoldId, buyer: BuyerId, contact: Arc<Envelope>, is_verified: bool,

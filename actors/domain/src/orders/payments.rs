@@ -94,6 +94,7 @@ impl Sale {
     }
 
     pub(crate) fn mark_order_changed(&mut self, order: OrderId) {
+        self.mark_passes_changed(order);
         self.edit_orders().mark_order_changed(order)
     }
 

@@ -43,6 +43,8 @@ pub struct Extensions {
     /// Set if the sale takes donations.
     pub donations: Option<Arc<crate::event::donations::DonationTerms>>,
     pub season_cards: Arc<crate::packages::seasons::card::SeasonCards>,
+    /// `None` until a buyer saves a wallet pass.
+    pub saved_passes: Option<Arc<crate::orders::saved_passes::SavedPasses>>,
     pub renewals: crate::packages::seasons::renewal::Renewals,
     pub baskets: Arc<crate::packages::baskets::Baskets>,
     /// `None` unless add-ons were bought after their tickets.
@@ -89,7 +91,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision, 109 saved_passes]
     references
     sellers
     referrals

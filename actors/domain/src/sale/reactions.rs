@@ -3,6 +3,8 @@
 
 mod charge;
 
+use std::sync::Arc;
+
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 
@@ -91,6 +93,9 @@ impl Sale {
 
     /// A restore or a takeover may have lost the end of the log.
     pub(crate) fn on_data_lost(&mut self) {
+        if let Some(passes) = &mut self.extensions.saved_passes {
+            Arc::make_mut(passes).mark_all_changed(self.now_ms);
+        }
         // The lost part of the log may have sent or cancelled the mailings.
         if self.organiser().is_some_and(|it| it.mailings.has_active())
             && let Ok(organiser) = self.organiser_mut()

@@ -18,11 +18,19 @@ use onsale_domain::event::policy::Policy;
 use onsale_domain::exchanges::make_deal::Payer;
 use onsale_domain::money::Creditor;
 use onsale_domain::orders::outbox::Delivery;
+use onsale_domain::orders::saved_passes::{Keeper, PassId};
 use onsale_domain::orders::vault::{DisclosureKind, Envelope, Tags, Terms};
 use onsale_domain::payments::slow::Transfer;
 use onsale_prices::policy::PolicyContext;
 
 use super::START_MS;
+
+const SAVED_PASS: PassId = PassId {
+    order: OrderId(31),
+    ticket: TicketNumber { order: 0, place: 1 },
+    generation: 0,
+    keeper: Keeper::Device { id: 2 },
+};
 
 pub(crate) const POLICY: &str = r#"transfer = "free"
 notifications = "shop"
@@ -107,6 +115,9 @@ pub(super) fn all() -> Vec<Service> {
         ReturnTickets { order, places: vec![2], refund_least: 1 },
         WithdrawOrder { order, until_ms: 2, balances: vec![(3, 4)], refund_least: 1 },
         SetDonationTerms { terms: std::sync::Arc::new(onsale_domain::event::donations::DonationTerms { suggested: vec![5], declaration: text("a") }) },
+        SavePass { pass: SAVED_PASS, push_token: text("0a"), language: text("de") },
+        RecordPassUpdates { updated: vec![(SAVED_PASS, 3)], gone: Vec::new() },
+        ForgetPass { pass: SAVED_PASS },
         LeaseSeats { order: lease, seats: vec![SeatRun { section: 1, count: 4, first: 0 }], until_ms: 9 },
         ReportLease { order: lease, sold: vec![1, 2], is_last: false },
         EndLease { order: lease, unreported: 2 },

@@ -8,6 +8,7 @@ use onsale_domain::command::{Command, Service};
 use onsale_domain::event::options::EventOptions;
 use onsale_domain::exchanges::waitlist::Wanted;
 use onsale_domain::orders::outbox::{Attempts, Delivery};
+use onsale_domain::orders::saved_passes::{Keeper, PassId};
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_domain::tickets::Resolution;
 
@@ -24,6 +25,7 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (3, handle_envelope),
     (3, notify),
     (2, wrong_address),
+    (2, wallet_pass),
     (1, |d| d.send(Service::DescribeOrder { order: d.order()?, contact: Some(d.person()), referral: String::new() })),
     (2, |d| d.send(Service::AttachReferral { hold: d.hold()?, code: "Radio".into() })),
     (1, |d| d.send(Service::ResendOrder { order: d.order()? })),
@@ -32,6 +34,19 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (1, |d| d.send(Service::JoinWaitlist { contact: d.person(), party: 2 })),
     (1, |d| d.send(Service::DropCheckouts { orders: vec![d.pick(d.sale.unsettled_payments())?.order] })),
 ];
+
+/// Saves a wallet pass, and then records its update or removes it.
+fn wallet_pass(d: &Draw<'_>) -> Option<()> {
+    let ticket = d.ticket()?;
+    let keeper = if d.one_in(2) { Keeper::Google } else { Keeper::Device { id: d.below(2).into() } };
+    let pass = PassId { order: ticket.order, ticket: ticket.number, generation: ticket.generation, keeper };
+    d.send(Service::SavePass { pass, push_token: "0a".into(), language: "en".into() })?;
+    if d.one_in(3) {
+        return d.send(Service::ForgetPass { pass });
+    }
+    let updated = d.sale.due_passes(pass.wallet(), 0).iter().map(|it| (it.id, it.saved.changed_ms)).collect();
+    d.send(Service::RecordPassUpdates { updated, gone: Vec::new() })
+}
 
 /// Corrects or reports the address of an order, paid or not.
 fn wrong_address(d: &Draw<'_>) -> Option<()> {

@@ -120,6 +120,11 @@ impl EventKey {
         Rotating::new(ticket, self.derived().rotating)
     }
 
+    /// Returns the token with which an Apple pass asks for its updates. It reveals no code.
+    pub fn pass_token(&self, ticket: TicketId) -> String {
+        hex::encode(&derive(self.secret, &format!("apple pass {} {ticket}", self.event_id))[..16])
+    }
+
     pub fn verify(&self, code: &str, now_ms: u64) -> Result<VerifiedCode, CodeError> {
         self.code_keys().verify(code, now_ms, 0)
     }

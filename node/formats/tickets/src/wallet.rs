@@ -14,10 +14,16 @@ use onsale_units::color::Brand;
 use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 
+use crate::TicketId;
+
 /// The information on the face of a ticket's pass. Empty fields are omitted.
 #[derive(Clone, Default)]
 pub struct PassContent {
     pub event_id: SaleId,
+    /// See [`serial`].
+    pub serial: String,
+    /// A void pass has no code, seat or holder.
+    pub is_void: bool,
     pub event: String,
     pub organiser: String,
     pub venue: String,
@@ -27,6 +33,8 @@ pub struct PassContent {
     /// RFC 3339 with the venue's offset.
     pub starts_at: Option<String>,
     pub ends_at: Option<String>,
+    pub arrival: Option<Arrival>,
+    pub lifetime: Lifetime,
     /// The number that staff type at the door, like `1042-3-KQFMB`.
     pub number: String,
     pub ticket_type: String,
@@ -37,6 +45,36 @@ pub struct PassContent {
     /// The pattern of the rotating code, which begins with the ticket's id, and its key in base 16.
     pub rotating_pattern: String,
     pub rotating_key: String,
+}
+
+/// The end of a trip, in the local time of its last stop.
+#[derive(Clone)]
+pub struct Arrival {
+    /// RFC 3339 with the stop's offset.
+    pub at: String,
+    /// The same time for people to read.
+    pub text: String,
+}
+
+/// How long a wallet must keep a pass at hand. By itself, it files a pass as expired soon after its start.
+#[derive(Clone, Default)]
+pub enum Lifetime {
+    /// The ticket is used within hours of its start.
+    #[default]
+    Short,
+    /// The pass expires at this time, in RFC 3339.
+    Until(String),
+    Unlimited,
+}
+
+/// Returns a serial number that changes on reissue, so that a wallet never confuses a new ticket with a revoked one.
+pub fn serial(event_id: SaleId, ticket: TicketId) -> String {
+    format!("{event_id}-{ticket}")
+}
+
+/// Returns the ticket that a serial number of this event names.
+pub fn read_serial(event_id: SaleId, serial: &str) -> Option<TicketId> {
+    serial.strip_prefix(&format!("{event_id}-"))?.parse().ok()
 }
 
 /// How a pass looks. The default is English, in the default colour.
@@ -63,13 +101,6 @@ pub struct Seat {
 }
 
 impl PassContent {
-    /// Returns a serial number that changes on reissue, so that a wallet never confuses a new ticket with a revoked
-    /// one.
-    fn serial(&self) -> String {
-        let id = self.rotating_pattern.split('.').next().unwrap_or_default();
-        format!("{}-{id}", self.event_id)
-    }
-
     /// Returns the name at the top of the pass, which both wallets require.
     fn issuer(&self) -> &str {
         let mut names = [&self.organiser, &self.venue].into_iter();
@@ -124,6 +155,7 @@ mod tests {
         let seats = seats.iter().map(|seat| seat.map(String::from));
         PassContent {
             event_id: SaleId(7),
+            serial: serial(SaleId(7), "1-2-0-9f3a21".parse().unwrap()),
             event: "Aida \"<b>\"".into(),
             number: "1-2".into(),
             seats: seats.map(|[section, row, number]| Seat { section, row, number }).collect(),
@@ -133,7 +165,7 @@ mod tests {
     }
 
     fn passes(face: &PassContent) -> (google::Pass, Value) {
-        let pass = apple::Pass::new(face, &Style::default(), "pass.a", "EXAMPLE123", &apple::Images::default());
+        let pass = apple::Pass::new(face, &Style::default(), "pass.a", "EXAMPLE123", &apple::Images::default(), None);
         let mut archive = zip::ZipArchive::new(Cursor::new(pass.pack(None).unwrap())).unwrap();
         let contents = serde_json::from_reader(archive.by_name("pass.json").unwrap()).unwrap();
         (google::Pass::new(face, &Style::default(), "33"), contents)
@@ -170,7 +202,7 @@ mod tests {
     fn apple_pass_has_readable_text_on_the_organisers_colour() {
         let style = Style { brand: Brand::of("#ffee00"), is_at_table: true, ..Style::default() };
         let (face, images) = (face(&[["Hall", "3", "1"]]), apple::Images::default());
-        let pass = apple::Pass::new(&face, &style, "pass.a", "EXAMPLE123", &images);
+        let pass = apple::Pass::new(&face, &style, "pass.a", "EXAMPLE123", &images, None);
         let archive = String::from_utf8_lossy(&pass.pack(None).unwrap()).into_owned();
         assert!(archive.contains(r#""backgroundColor":"rgb(255, 238, 0)""#));
         assert!(archive.contains(r#""foregroundColor":"rgb(0, 0, 0)""#));
@@ -198,13 +230,39 @@ mod tests {
     }
 
     #[test]
+    fn pass_of_a_long_ticket_does_not_expire_after_its_start() {
+        let (start, expiry) = ("2099-07-01T12:00:00+02:00", "2099-07-05T00:00:00+02:00");
+        let with = |lifetime| passes(&PassContent { starts_at: Some(start.into()), lifetime, ..face(&[]) });
+        let (_, apple) = with(Lifetime::Short);
+        assert_eq!((&apple["relevantDate"], &apple["expirationDate"]), (&json!(start), &Value::Null));
+        let (google, apple) = with(Lifetime::Until(expiry.into()));
+        assert_eq!((&apple["relevantDate"], &apple["expirationDate"]), (&Value::Null, &json!(expiry)));
+        assert_eq!(google.object["validTimeInterval"]["end"]["date"], expiry);
+        let (google, apple) = with(Lifetime::Unlimited);
+        assert!(apple["relevantDate"].is_null() && apple["expirationDate"].is_null());
+        assert!(google.class["dateTime"].is_null());
+    }
+
+    #[test]
+    fn passes_show_the_arrival_and_a_patch_clears_what_is_gone() {
+        let arrival = Arrival { at: "2099-07-02T08:10:00+03:00".into(), text: "2099-07-02 08:10".into() };
+        let (google, apple) = passes(&PassContent { arrival: Some(arrival.clone()), ..face(&[["Deck", "", ""]]) });
+        assert_eq!(apple["eventTicket"]["auxiliaryFields"][0]["value"], arrival.at);
+        assert_eq!(google.object["textModulesData"][0]["body"], arrival.text);
+        let fields = google::Patch::from(google).fields;
+        assert_eq!(fields["seatInfo"].get("row"), Some(&Value::Null));
+        assert_eq!(fields.get("validTimeInterval"), Some(&Value::Null));
+        assert_eq!(fields.get("rotatingBarcode"), None);
+    }
+
+    #[test]
     fn reissue_changes_the_pass_id_and_new_date_changes_the_class_id() {
         let mut face = face(&[]);
         let (google, apple) = passes(&face);
         assert_eq!(google.object["id"], "33.7-1-2-0-9f3a21");
         assert_eq!(apple["serialNumber"], "7-1-2-0-9f3a21");
         assert_eq!(google.object["classId"], google.class["id"]);
-        face.rotating_pattern = face.rotating_pattern.replace("-0-", "-1-");
+        face.serial = face.serial.replace("-0-", "-1-");
         let (reissued, _) = passes(&face);
         assert_eq!(reissued.object["id"], "33.7-1-2-1-9f3a21");
         assert_eq!(reissued.class, google.class);

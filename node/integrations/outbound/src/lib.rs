@@ -1,6 +1,6 @@
 //! Builds every blocking HTTP client. A caller names its [`Destination`], and one table decides how that destination
-//! may be reached. Partners' webhooks, forwarding between nodes and backups to S3 use asynchronous clients and do not
-//! pass through here.
+//! may be reached. Partners' webhooks, pushes to Apple, forwarding between nodes and backups to S3 use asynchronous
+//! clients and do not pass through here.
 
 pub mod copy;
 

@@ -65,7 +65,7 @@ const RARE_SERVICES: [&str; 14] = [
 ];
 
 /// The rpcs whose gauge is created by their first call, to save time series. Users expect the others from the start.
-const LAZY_GAUGES: [&str; 41] = [
+const LAZY_GAUGES: [&str; 42] = [
     "accept_gift",
     "announce_shop",
     "attach_referral",
@@ -102,6 +102,7 @@ const LAZY_GAUGES: [&str; 41] = [
     "rotate_webhook_secret",
     "set_answers",
     "start_basket_payment",
+    "sync_apple_pass",
     "test_webhook",
     "update_webhook",
     "watch_feed",

@@ -69,6 +69,8 @@ const fn row(method: usize) -> Policy {
         rpc::SESSION | rpc::MULTIPLEX => (Listing, CORE),
         rpc::GET_TICKETS | rpc::BUY_TICKETS | rpc::REISSUE_TICKET | rpc::GET_GOOGLE_PASS => (Event, CORE),
         rpc::GET_APPLE_PASS | rpc::QUOTE_RETURN | rpc::GET_TERMS | rpc::QUOTE_DEAL | rpc::QUOTE_RESALE => (Event, CORE),
+        // A device that is refused may not ask again before the event.
+        rpc::SYNC_APPLE_PASS => (Event, CORE),
         rpc::RETURN_TICKETS | rpc::MAKE_DEAL | rpc::QUOTE_DATE_EXCHANGE | rpc::EXCHANGE_DATE => (Event, CORE),
         rpc::WITHDRAW_ORDER => (Event, CORE),
         rpc::GIVE_TICKET | rpc::OFFER_GIFT | rpc::ACCEPT_GIFT | rpc::RECALL_GIFT | rpc::GIVE_BACK_GIFT => (Event, CORE),

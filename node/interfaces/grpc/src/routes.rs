@@ -82,7 +82,7 @@ fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) 
         Some(Seats::new(port.clone())) =>
             get_inventory get_seats, streams watch_seats;
         Some(Tickets::new(port.clone())) =>
-            get_tickets buy_tickets get_google_pass get_apple_pass reissue_ticket;
+            get_tickets buy_tickets get_google_pass get_apple_pass sync_apple_pass reissue_ticket;
         partners.cloned().map(|partners| Accounts { partners }) =>
             read_feed get_statement, streams watch_feed;
         partners.cloned().map(Webhooks) =>

@@ -1,5 +1,7 @@
 //! `TicketsService`: tickets of paid orders, with their codes.
 
+mod pass_service;
+mod pass_updates;
 mod passes;
 
 use std::collections::BTreeMap;

@@ -72,6 +72,7 @@ mod ui;
 mod visits;
 mod voucher;
 mod waitlist;
+mod wallet;
 
 pub use config::Config;
 pub use language::{CATALOGUE, install_translations, languages};

@@ -30,7 +30,7 @@ use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::{Shop, TtlSecs};
 use crate::starting::StartupState;
-use crate::{address, assets, error_page, preview, sign_in};
+use crate::{address, assets, error_page, preview, sign_in, wallet};
 
 const CACHE_BYTES: usize = 32 << 20;
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -157,6 +157,9 @@ impl Server {
         body: RequestBody,
         peer: IpAddr,
     ) -> HttpResponse {
+        if head.uri.path().starts_with(wallet::PREFIX) {
+            return self.serve_wallet(head, body, peer).boxed().await;
+        }
         let is_post = head.method == Method::POST;
         if !is_post && !is_read(&head) {
             let response = Response::default().status(405).header("allow", "GET, HEAD, POST");
@@ -200,6 +203,16 @@ impl Server {
             Err(error) => error_page::show(&cx, error).boxed().await,
         };
         response.finish_private(headers, &cx.take_new_cookies())
+    }
+
+    async fn serve_wallet(&self, mut head: Parts, body: RequestBody, peer: IpAddr) -> HttpResponse {
+        let visitor = (peer, std::mem::take(&mut head.headers));
+        let cx = self.context(&head, None, &[], Some(visitor));
+        let response = match read_body(body).await {
+            Ok(body) => wallet::serve(&cx, &head.method, &body).await,
+            Err(status) => Response::default().status(status),
+        };
+        response.finish_private(&cx.request().headers, &[])
     }
 
     fn warn_of_unknown_proxy(&self, head: &Parts, peer: IpAddr) {

@@ -1,6 +1,7 @@
 //! Loads the operator's Google Wallet and Apple Wallet credentials from the `[wallet]` configuration section and the
 //! files that it names. The passes themselves are built in `tickets::wallet`.
 
+mod apple_push;
 mod certificate;
 mod google_api;
 mod signer;
@@ -15,6 +16,7 @@ use onsale_tickets::wallet::apple::{self, Images};
 use onsale_tickets::wallet::google::{self, Account};
 use serde::{Deserialize, Serialize};
 
+pub use self::apple_push::ApplePush;
 pub use self::google_api::GoogleApi;
 pub use self::signer::{SignError, Signer};
 
@@ -44,6 +46,9 @@ pub struct WalletConfig {
     pub apple_key: PathBuf,
     #[serde(skip_serializing_if = "is_unset")]
     pub apple_intermediate: PathBuf,
+    /// The Apple Push Notification service. Empty means Apple's own.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub apple_push_url: String,
     /// A program with its arguments that reads a manifest and writes its signature.
     pub apple_signer: Vec<String>,
     pub apple_signer_timeout_ms: u64,
@@ -62,6 +67,7 @@ impl Default for WalletConfig {
             apple_certificate: PathBuf::new(),
             apple_key: PathBuf::new(),
             apple_intermediate: PathBuf::new(),
+            apple_push_url: String::new(),
             apple_signer: Vec::new(),
             apple_signer_timeout_ms: 3000,
         }
@@ -76,13 +82,15 @@ impl WalletConfig {
             return Err(("google_issuer_id", "must be the numeric issuer ID"));
         }
         if !self.google_api_url.is_empty() {
-            // Plain HTTP is accepted only on loopback, where the credentials do not leave the machine.
-            if !["https://", "http://127.0.0.1:"].iter().any(|start| self.google_api_url.starts_with(start)) {
+            if !is_secure(&self.google_api_url) {
                 return Err(("google_api_url", "must begin with https://"));
             }
             if is_unset(&self.google_key_file) {
                 return Err(("google_key_file", "must be set together with google_api_url"));
             }
+        }
+        if !self.apple_push_url.is_empty() && !is_secure(&self.apple_push_url) {
+            return Err(("apple_push_url", "must begin with https://"));
         }
         let has_certificate = is_set(&self.apple_certificate);
         if has_certificate && !self.apple_signer.is_empty() {
@@ -125,6 +133,8 @@ pub struct Wallets {
     pub google_api: Option<GoogleApi>,
     pub images: Images,
     pub signer: Option<Signer>,
+    /// Set if the node has the pass certificate's key.
+    pub apple_push: Option<ApplePush>,
 }
 
 impl Wallets {
@@ -135,10 +145,12 @@ impl Wallets {
         let timeout = Duration::from_millis(config.apple_signer_timeout_ms);
         let account = account.transpose().with_context(|| format!("wallet.google_key_file {}", key_file.display()))?;
         let google_api = account.map(|account| GoogleApi::new(&config.google_api_url, account));
-        let signer = if is_set(&config.apple_certificate) {
-            Some(Signer::in_process(certificate::open(config)?))
+        let (signer, apple_push) = if is_set(&config.apple_certificate) {
+            let (identity, credentials) = certificate::open(config)?;
+            let push = ApplePush::new(&config.apple_push_url, &config.apple_pass_type_id, credentials);
+            (Some(Signer::in_process(identity)), Some(push))
         } else {
-            Signer::program(&config.apple_signer, timeout)
+            (Signer::program(&config.apple_signer, timeout), None)
         };
         Ok(Wallets {
             google_api: google_api.transpose().context("wallet.google_api_url")?,
@@ -147,6 +159,7 @@ impl Wallets {
                 .with_context(|| format!("wallet.apple_images {}", dir.display()))?
                 .unwrap_or_default(),
             signer,
+            apple_push,
             config: config.clone(),
         })
     }
@@ -162,6 +175,11 @@ impl PartialEq for Wallets {
     fn eq(&self, other: &Wallets) -> bool {
         self.config == other.config
     }
+}
+
+/// Plain HTTP is accepted only on loopback, where nothing leaves the machine.
+fn is_secure(url: &str) -> bool {
+    ["https://", "http://127.0.0.1:"].iter().any(|start| url.starts_with(start))
 }
 
 fn is_set(path: &Path) -> bool {

@@ -1,6 +1,7 @@
 //! Apple and Google Wallet passes: their codes work at the gate, and `openssl` verifies their signatures.
 
 mod signing;
+mod updates;
 
 use std::time::UNIX_EPOCH;
 
@@ -239,6 +240,7 @@ fn pass_includes_only_images_and_errors_name_their_setting() {
         "pass.a",
         "EXAMPLE123",
         &images,
+        None,
     );
     let manifest: serde_json::Map<String, Value> = serde_json::from_slice(pass.manifest()).unwrap();
     assert_eq!(Vec::from_iter(manifest.keys()), ["icon.png", "pass.json"]);

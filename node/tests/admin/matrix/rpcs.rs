@@ -159,6 +159,9 @@ impl Row for Rpc {
             "get_apple_pass" => {
                 for_event!(GetApplePassRequest, order_id: order(), place: 1, pass_type_id: "pass.shop".into(), team_id: "EXAMPLE123".into())
             }
+            "sync_apple_pass" => {
+                for_event!(SyncApplePassRequest, action: pb::ApplePassAction::List.into(), device_id: "phone".into())
+            }
             "reissue_ticket" => {
                 for_event!(ReissueTicketRequest, idempotency_key: id(), order_id: order(), place: 1)
             }

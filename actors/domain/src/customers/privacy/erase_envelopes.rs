@@ -17,6 +17,7 @@ impl Sale {
         // Also remove the waiting-room visitors who joined under these names, and staff notes about these orders.
         self.withdraw_entrants(numbers);
         self.erase_reversal_notes(numbers);
+        self.erase_devices(numbers);
         self.vault.erase_and_count(numbers);
         success()
     }

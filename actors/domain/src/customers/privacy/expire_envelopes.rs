@@ -15,6 +15,7 @@ impl Sale {
         if !overdue.is_empty() {
             self.extensions.erased_buyers = None;
         }
+        self.erase_devices(&overdue);
         let expired = self.vault.erase(&overdue);
         let header = self.vault.header_mut();
         header.expired = header.expired.saturating_add(expired);

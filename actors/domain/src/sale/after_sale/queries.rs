@@ -149,7 +149,7 @@ impl Sale {
                 && self.order_book().pending_refunds() < PENDING_REFUNDS_MAX
     }
 
-    /// Returns whether a notification or a `SweepOrders` is pending, now or later.
+    /// Returns whether a notification, the update of a wallet pass or a `SweepOrders` is pending, now or later.
     #[inline]
     pub fn has_background_work(&self) -> bool {
         // Asking what is due at `u64::MAX` finds work that is scheduled for any time.
@@ -163,6 +163,7 @@ impl Sale {
                 || self.has_waitlist()
                 || self.due_group_order(u64::MAX).is_some()
                 || self.pending_destinations().next().is_some())
+            || self.has_due_passes()
     }
 
     pub fn after_sale_counts(&self, now_ms: u64) -> AfterSaleCounts {

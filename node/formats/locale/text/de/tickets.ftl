@@ -16,6 +16,7 @@ common-wallet-table = Tisch
 common-wallet-seat = Platz
 common-wallet-places = Plätze
 common-wallet-ticket = Ticket
+common-wallet-arrival = Ankunft
 common-wallet-city = Stadt
 common-wallet-address = Adresse
 common-wallet-venue = Spielstätte

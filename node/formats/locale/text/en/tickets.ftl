@@ -16,6 +16,7 @@ common-wallet-table = Table
 common-wallet-seat = Seat
 common-wallet-places = Places
 common-wallet-ticket = Ticket
+common-wallet-arrival = Arrival
 common-wallet-city = City
 common-wallet-address = Address
 common-wallet-venue = Venue

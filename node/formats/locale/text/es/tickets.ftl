@@ -16,6 +16,7 @@ common-wallet-table = Mesa
 common-wallet-seat = Asiento
 common-wallet-places = Localidades
 common-wallet-ticket = Entrada
+common-wallet-arrival = Llegada
 common-wallet-city = Ciudad
 common-wallet-address = Dirección
 common-wallet-venue = Recinto

@@ -18,6 +18,7 @@ common-wallet-table = Table
 common-wallet-seat = Place
 common-wallet-places = Places
 common-wallet-ticket = Billet
+common-wallet-arrival = Arrivée
 common-wallet-city = Ville
 common-wallet-address = Adresse
 common-wallet-venue = Lieu

@@ -16,6 +16,7 @@ common-wallet-table = テーブル
 common-wallet-seat = 座席
 common-wallet-places = 席
 common-wallet-ticket = チケット
+common-wallet-arrival = 到着
 common-wallet-city = 都市
 common-wallet-address = 住所
 common-wallet-venue = 会場

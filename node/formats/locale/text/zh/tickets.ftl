@@ -16,6 +16,7 @@ common-wallet-table = 桌
 common-wallet-seat = 座位
 common-wallet-places = 座位
 common-wallet-ticket = 门票
+common-wallet-arrival = 到达
 common-wallet-city = 城市
 common-wallet-address = 地址
 common-wallet-venue = 场馆

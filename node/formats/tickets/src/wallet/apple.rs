@@ -10,7 +10,7 @@ use sha1::{Digest as _, Sha1};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{PassContent, Style, icon, json_object};
+use super::{Lifetime, PassContent, Style, icon, json_object};
 use crate::draw::PNG_SIGNATURE;
 
 /// The object identifier of CMS signed data, with its tag and length.
@@ -34,6 +34,12 @@ pub fn is_signature(bytes: &[u8]) -> bool {
     content.is_some_and(|content| content.starts_with(&SIGNED_DATA))
 }
 
+/// Where a device registers a pass and fetches its updates.
+pub struct WebService {
+    pub url: String,
+    pub token: String,
+}
+
 /// A pass that lacks only its signature.
 pub struct Pass {
     json: String,
@@ -42,10 +48,21 @@ pub struct Pass {
 }
 
 impl Pass {
-    pub fn new(content: &PassContent, style: &Style, pass_type_id: &str, team_id: &str, images: &Images) -> Pass {
+    pub fn new(
+        content: &PassContent,
+        style: &Style,
+        pass_type_id: &str,
+        team_id: &str,
+        images: &Images,
+        service: Option<&WebService>,
+    ) -> Pass {
         let mut pass = pass_json(content, style);
         pass["passTypeIdentifier"] = pass_type_id.into();
         pass["teamIdentifier"] = team_id.into();
+        if let Some(service) = service {
+            pass["webServiceURL"] = json!(service.url);
+            pass["authenticationToken"] = json!(service.token);
+        }
         let json = pass.to_string();
         let mut manifest: Value = images.0.iter().map(|image| (&*image.name, &*image.hash)).collect();
         manifest["pass.json"] = hex::encode(Sha1::digest(&json)).into();
@@ -108,10 +125,16 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
         ("type", "type", &content.ticket_type),
         ("holder", "name", &content.holder),
     ];
+    let mut auxiliary = fields(style, &auxiliary);
+    if let Some(arrival) = &content.arrival {
+        let mut field = time_field("arrival", &arrival.at);
+        field["label"] = style.label("arrival").to_uppercase().into();
+        auxiliary.insert(0, field);
+    }
     let description = style.language.fill("common.wallet.description", &[("event", &content.event)]);
     let mut pass = json!({
         "formatVersion": 1,
-        "serialNumber": content.serial(),
+        "serialNumber": content.serial,
         "organizationName": content.issuer(),
         "description": description,
         "backgroundColor": color(style.brand.fill),
@@ -119,16 +142,10 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
         "labelColor": color(style.brand.on_fill),
         "groupingIdentifier": content.event_id.to_string(),
         "sharingProhibited": true,
-        "barcodes": [{
-            "format": "PKBarcodeFormatQR",
-            "message": content.code,
-            "messageEncoding": "iso-8859-1",
-            "altText": content.number,
-        }],
         "eventTicket": {
             "primaryFields": fields(style, &[("event", "event", &content.event)]),
             "secondaryFields": secondary,
-            "auxiliaryFields": fields(style, &auxiliary),
+            "auxiliaryFields": auxiliary,
             "backFields": back,
         },
         "semantics": json_object([("eventName", &content.event), ("venueName", &content.venue)], text),
@@ -138,18 +155,39 @@ fn pass_json(content: &PassContent, style: &Style) -> Value {
         pass["semantics"]["eventEndDate"] = json!(end);
     }
     if let Some(start) = &content.starts_at {
-        pass["relevantDate"] = json!(start);
         pass["semantics"]["eventStartDate"] = json!(start);
-        pass["eventTicket"]["headerFields"] = json!([{
-            "key": "start",
-            "value": start,
-            "dateStyle": "PKDateStyleShort",
-            "timeStyle": "PKDateStyleShort",
-            // Show the venue's local time, wherever the phone is.
-            "ignoresTimeZone": true,
+        pass["eventTicket"]["headerFields"] = json!([time_field("start", start)]);
+    }
+    // Wallet files a pass as expired about a day after its relevant date, whatever its expiration date is.
+    match (&content.lifetime, &content.starts_at) {
+        (Lifetime::Short, Some(start)) => pass["relevantDate"] = json!(start),
+        (Lifetime::Until(expiry), _) => pass["expirationDate"] = json!(expiry),
+        (Lifetime::Short | Lifetime::Unlimited, _) => {}
+    }
+    if content.is_void {
+        pass["voided"] = json!(true);
+    } else {
+        pass["barcodes"] = json!([{
+            "format": "PKBarcodeFormatQR",
+            "message": content.code,
+            "messageEncoding": "iso-8859-1",
+            "altText": content.number,
         }]);
     }
     pass
+}
+
+fn time_field(key: &str, at: &str) -> Value {
+    json!({
+        "key": key,
+        "value": at,
+        "dateStyle": "PKDateStyleShort",
+        "timeStyle": "PKDateStyleShort",
+        // Show the local time of the venue or the stop, wherever the phone is.
+        "ignoresTimeZone": true,
+        // The lock screen announces a new time.
+        "changeMessage": "%@",
+    })
 }
 
 fn fields(style: &Style, rows: &[(&str, &str, &str)]) -> Vec<Value> {

@@ -62,6 +62,11 @@ impl Identity {
         self.certificate.expires.min(self.intermediate.expires)
     }
 
+    /// Returns the pass certificate and its issuer's, in DER.
+    pub fn chain(&self) -> [Vec<u8>; 2] {
+        [self.certificate.der.clone(), self.intermediate.der.clone()]
+    }
+
     /// Checks whether the certificate's subject contains an ID.
     pub fn subject_contains(&self, id: &str) -> bool {
         String::from_utf8_lossy(&self.certificate.subject).contains(id)

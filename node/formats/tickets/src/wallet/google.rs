@@ -7,13 +7,39 @@ use ring::signature::RsaKeyPair;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{PassContent, Style, json_object};
+use super::{Lifetime, PassContent, Style, json_object};
 use crate::rotating::{DIGITS, PERIOD_S};
 
 /// The two resources, as the Wallet API takes them.
 pub struct Pass {
     pub class: Value,
     pub object: Value,
+}
+
+/// A change to an object that Google has stored. It never contains a code or a key.
+pub struct Patch {
+    pub object_id: String,
+    /// The class that the object belongs to afterwards, which must be stored first.
+    pub class: Option<Value>,
+    pub fields: Value,
+}
+
+impl Patch {
+    /// Moves a pass to the wallet's expired ones.
+    pub fn void(issuer_id: &str, serial: &str) -> Patch {
+        Patch { object_id: format!("{issuer_id}.{serial}"), class: None, fields: json!({ "state": "INACTIVE" }) }
+    }
+}
+
+impl From<Pass> for Patch {
+    fn from(Pass { class, object }: Pass) -> Patch {
+        // A patch keeps the fields that it omits, so those that the pass no longer has are sent as null.
+        let names = ["classId", "state", "ticketNumber", "ticketType", "textModulesData", "validTimeInterval"];
+        let mut fields: Value = names.into_iter().map(|name| (name, object[name].clone())).collect();
+        let seat = ["section", "row", "seat"].into_iter().map(|name| (name, object["seatInfo"][name].clone()));
+        fields["seatInfo"] = seat.collect();
+        Patch { object_id: object["id"].as_str().unwrap_or_default().into(), class: Some(class), fields }
+    }
 }
 
 pub fn is_issuer_id(text: &str) -> bool {
@@ -32,7 +58,7 @@ impl Pass {
         // The pass omits the static code, because a screenshot of that would stay valid. It omits the holder's
         // name, because Google stores the object where no erasure reaches.
         let mut object = json!({
-            "id": format!("{issuer_id}.{}", content.serial()),
+            "id": format!("{issuer_id}.{}", content.serial),
             "classId": class["id"],
             "state": "ACTIVE",
             "ticketNumber": content.number,
@@ -50,15 +76,23 @@ impl Pass {
         if !content.ticket_type.is_empty() {
             object["ticketType"] = localized(&content.ticket_type);
         }
+        let mut texts = Vec::new();
         match &content.seats[..] {
             [] => {}
             [seat] => {
                 object["seatInfo"] =
                     json_object([("section", &seat.section), ("row", &seat.row), ("seat", &seat.number)], localized);
             }
-            _ => {
-                object["textModulesData"] = json!([{ "header": style.label("places"), "body": content.places(style) }])
-            }
+            _ => texts.push(json!({ "header": style.label("places"), "body": content.places(style) })),
+        }
+        if let Some(arrival) = &content.arrival {
+            texts.push(json!({ "header": style.label("arrival"), "body": arrival.text }));
+        }
+        if !texts.is_empty() {
+            object["textModulesData"] = texts.into();
+        }
+        if let Lifetime::Until(expiry) = &content.lifetime {
+            object["validTimeInterval"] = json!({ "end": { "date": expiry } });
         }
         Pass { class, object }
     }
@@ -82,7 +116,8 @@ fn class(content: &PassContent, style: &Style, issuer_id: &str) -> Value {
     if let Some((name, address)) = texts.clone().next().zip(texts.clone().next_back()) {
         class["venue"] = json!({ "name": localized(name), "address": localized(address) });
     }
-    if let Some(start) = &content.starts_at {
+    // Google expires a pass a few days after its end or, if it has none, its start.
+    if let Some(start) = content.starts_at.as_ref().filter(|_| !matches!(content.lifetime, Lifetime::Unlimited)) {
         class["dateTime"] = json!({ "start": start });
     }
     if let Some(end) = &content.ends_at {

@@ -180,8 +180,14 @@ async fn for_wallet(cx: &Context, is_offered: fn(&Lookup) -> bool) -> Result<(u6
 
 pub(crate) async fn apple_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) = for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
-    let request =
-        api::GetApplePassRequest { language: cx.reader_tag(), event_id, order_id, place, ..Default::default() };
+    let request = api::GetApplePassRequest {
+        language: cx.reader_tag(),
+        event_id,
+        order_id,
+        place,
+        web_service_url: crate::wallet::service_url(&cx),
+        ..Default::default()
+    };
     let pass = cx.call(request).await?;
     Ok(Response::new("application/vnd.apple.pkpass", pass.pkpass).download(&format!("ticket-{place}.pkpass")))
 }

@@ -55,6 +55,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         season_cards: _,
         kept_numbers: _,
         public_numbers: _,
+        // Kept, because the wallets still have them. Each is updated to the restored ticket.
+        saved_passes,
         // Undone, with the seats that they keep.
         renewals,
         // Undone with the plan, and reinstated with it.
@@ -98,6 +100,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     }
     undone.record_if_changed("online link", *online != last.online);
     undone.list_and_pause("donation terms", *donations != last.donations);
+    saved_passes.clone_from(&last.saved_passes);
+    if let Some(passes) = saved_passes {
+        Arc::make_mut(passes).mark_all_changed(0);
+    }
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
@@ -229,6 +235,10 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         online: last.online,
         plan: Arc::new(PlanState { to_refund: BTreeSet::new(), ..Arc::unwrap_or_clone(last.plan) }),
         season_cards: last.season_cards,
+        saved_passes: last.saved_passes.map(|mut passes| {
+            Arc::make_mut(&mut passes).mark_all_changed(0);
+            passes
+        }),
         renewals: last.renewals,
         // The organiser's series is undone, and would take later details back from this date.
         series: Arc::new(last.series.without_details()),
@@ -272,6 +282,8 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         resale_turns: _,
         memberships,
         season_cards,
+        // The restore has kept them.
+        saved_passes: _,
         renewals,
         // `reapply::revision` has merged it.
         plan: _,
@@ -306,6 +318,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
     merged.merge_filed_invoices(invoices);
     merged.reinstate_clock_offsets(clock_offsets);
     merged.reinstate_season_cards(season_cards);
+    merged.reinstate_passes(changed);
     merged.reinstate_imports(imports);
     merged.reinstate_renewals(renewals, changed);
     merged.reinstate_checkout_terms(checkout_terms, changed);

@@ -1,4 +1,4 @@
-//! Reads the certificates and the key with which the node signs Apple passes.
+//! Reads the certificates and the key with which the node signs Apple passes and pushes their updates.
 
 use std::path::Path;
 
@@ -7,12 +7,13 @@ use onsale_tickets::wallet::cms::{Certificate, Identity, IdentityError};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
+use super::apple_push::Credentials;
 use super::{WalletConfig, is_set, now_s, read};
 
 const EXPIRY_WARNING_S: i64 = 30 * 86_400;
 
 /// A certificate that phones would reject causes only a warning, so that its expiry cannot prevent startup.
-pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
+pub(super) fn open(config: &WalletConfig) -> anyhow::Result<(Identity, Credentials)> {
     let mut chain = Vec::new();
     for (key, file) in
         [("apple_certificate", &config.apple_certificate), ("apple_intermediate", &config.apple_intermediate)]
@@ -41,7 +42,8 @@ pub(super) fn open(config: &WalletConfig) -> anyhow::Result<Identity> {
              wallet.apple_pass_type_id and wallet.apple_team_id"
         );
     }
-    Ok(identity)
+    let credentials = Credentials { chain: identity.chain(), key };
+    Ok((identity, credentials))
 }
 
 /// Reads PEM, or DER as in the `.cer` files that Apple provides.

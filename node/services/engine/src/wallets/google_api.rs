@@ -1,11 +1,12 @@
-//! Stores a pass through the Google Wallet API, so that its save link needs only the ID.
+//! Stores a pass through the Google Wallet API, so that its save link needs only the ID, and updates it later.
 
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, anyhow, bail, ensure};
+use onsale_actors::outbox_worker::passes::PassUpdate;
 use onsale_auth::trust::Trust;
-use onsale_tickets::wallet::google::{Account, Pass};
+use onsale_tickets::wallet::google::{Account, Pass, Patch};
 use onsale_units::lock;
 use serde_json::Value;
 use tokio::sync::Semaphore;
@@ -17,6 +18,7 @@ const CALLS_MAX: usize = 16;
 /// Google's access tokens last an hour.
 const TOKEN_REUSE_S: u64 = 1800;
 const CONFLICT: u16 = 409;
+const PATCH_TIMEOUT: Duration = Duration::from_secs(15);
 
 pub struct GoogleApi {
     pub account: Account,
@@ -25,6 +27,8 @@ pub struct GoogleApi {
     calls: Semaphore,
     /// The access token, and the Unix time at which to replace it.
     token: Mutex<(String, u64)>,
+    /// The ID of the class that the last patch stored. The passes of a batch mostly share one.
+    patched_class: Mutex<Value>,
 }
 
 impl GoogleApi {
@@ -37,6 +41,7 @@ impl GoogleApi {
             agent: onsale_outbound::agent(onsale_outbound::Destination::GoogleWallet, options),
             calls: Semaphore::new(CALLS_MAX),
             token: Mutex::default(),
+            patched_class: Mutex::default(),
         })
     }
 
@@ -69,6 +74,43 @@ impl GoogleApi {
             send(self.agent.put(format!("{objects}/{id}")), &pass.object)?;
         }
         Ok(())
+    }
+
+    /// Changes a stored object. This blocks. After an error, try again later.
+    pub fn patch(&self, patch: &Patch) -> anyhow::Result<PassUpdate> {
+        let deadline = Instant::now() + PATCH_TIMEOUT;
+        let bearer = format!("Bearer {}", self.token(super::now_s() as u64, deadline)?);
+        let send = |request: RequestBuilder<WithBody>, resource: &Value| -> anyhow::Result<u16> {
+            let mut response =
+                with_deadline(deadline, request)?.header("authorization", &bearer).send_json(resource)?;
+            response.body_mut().read_to_vec()?;
+            Ok(response.status().as_u16())
+        };
+        let mut status = 200;
+        if let Some(class) = patch.class.as_ref().filter(|class| *lock(&self.patched_class) != class["id"]) {
+            status = send(self.agent.post(format!("{}/eventTicketClass", self.url)), class)?;
+            if matches!(status, 200 | CONFLICT) {
+                *lock(&self.patched_class) = class["id"].clone();
+            }
+        }
+        if matches!(status, 200 | CONFLICT) {
+            let url = format!("{}/eventTicketObject/{}", self.url, patch.object_id);
+            status = send(self.agent.patch(url), &patch.fields)?;
+        }
+        match status {
+            200 => Ok(PassUpdate::Done),
+            // Repeating the call would not help, and would hold up the other passes.
+            400 | 404 => {
+                tracing::warn!(status, "Google Wallet refused to update a pass");
+                Ok(PassUpdate::Done)
+            }
+            _ => {
+                if status == 401 {
+                    *lock(&self.token) = (String::new(), 0);
+                }
+                bail!("HTTP {status}")
+            }
+        }
     }
 
     fn token(&self, now_s: u64, deadline: Instant) -> anyhow::Result<String> {

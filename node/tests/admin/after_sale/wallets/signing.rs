@@ -61,7 +61,7 @@ fn stored_google_pass_has_a_short_link() {
     let config = WalletConfig { google_key_file: file.path().into(), google_api_url: url, ..WalletConfig::default() };
     let wallets = Wallets::open(&config).unwrap();
     let api = wallets.google_api.unwrap();
-    let content = PassContent { event: "Aida ".repeat(200), rotating_pattern: "1-2".into(), ..PassContent::default() };
+    let content = PassContent { event: "Aida ".repeat(200), serial: "0-1-2".into(), ..PassContent::default() };
     let pass = google::Pass::new(&content, &Default::default(), "33");
     let stored = [0, 1, 2].map(|now_s| api.store(&pass, now_s, Duration::from_secs(60)));
     assert_eq!(stored, [true, true, false]);

@@ -1,0 +1,177 @@
+//! `SavePass`, `ForgetPass` and `RecordPassUpdates`, and the reads that decide what a saved wallet pass may show.
+//!
+//! The submitting node has checked that the caller holds the pass.
+
+use std::sync::Arc;
+
+use onsale_core::check_in::Reason;
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+use onsale_core::ticket::TicketNumber;
+
+use crate::command::service::{CommandResult, check_len, success};
+use crate::event::queries::EventQuery;
+use crate::orders::saved_passes::{Keeper, PassId, SavedPass, Wallet};
+use crate::orders::season_part::SeasonStatus;
+use crate::sale::Sale;
+use crate::sale::after_sale::TEXT_MAX;
+
+/// The most passes that are updated at once.
+const BATCH_MAX: usize = 64;
+/// How long after a change a node waits for its directory to have the event's new date.
+const DIRECTORY_LAG_MS: u64 = 60_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PassStatus {
+    /// The pass shows its ticket, which this partner sold.
+    Valid {
+        seller: PartnerId,
+    },
+    Void,
+    /// The ticket has ended, but the pass has a season code, which still admits to the other dates.
+    SeasonOnly,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DuePass {
+    pub id: PassId,
+    pub saved: SavedPass,
+    pub status: PassStatus,
+    /// The number of reschedulings that the directory must know of before the pass is made.
+    pub awaited_moves: u32,
+}
+
+/// Returns what a node needs to answer an Apple device about a ticket.
+pub struct GetDevicePasses {
+    pub ticket: TicketNumber,
+    pub generation: u16,
+    pub device: u128,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DevicePasses {
+    /// The order that has the ticket's number now.
+    pub order: Option<OrderId>,
+    pub secret: Option<[u8; 32]>,
+    pub status: PassStatus,
+    /// The passes of the whole order that the device has registered.
+    pub registered: Vec<(PassId, SavedPass)>,
+    /// As in `DuePass`.
+    pub awaited_moves: u32,
+}
+
+stored!(PassStatus: 1 Valid { seller }, 2 Void, 3 SeasonOnly);
+stored!(GetDevicePasses: ticket generation device);
+stored!(DevicePasses: order secret status registered awaited_moves);
+
+impl EventQuery for GetDevicePasses {
+    const NUMBER: u32 = 510;
+    type Output = DevicePasses;
+
+    fn run(&self, sale: &Sale, now_ms: u64) -> Result<DevicePasses, Rejection> {
+        let (order, keeper) = (sale.nth_order(self.ticket.order), Keeper::Device { id: self.device });
+        let saved = sale.extensions.saved_passes.as_deref().zip(order);
+        let saved = Vec::from_iter(saved.into_iter().flat_map(|(passes, order)| passes.of_order(order)));
+        let changed_ms = saved.iter().map(|(_, pass)| pass.changed_ms).max().unwrap_or(0);
+        let id = order.map(|order| PassId { order, ticket: self.ticket, generation: self.generation, keeper });
+        let registered = saved.into_iter().filter(|(id, _)| id.keeper == keeper);
+        Ok(DevicePasses {
+            order,
+            secret: sale.ticket_secret(),
+            status: id.map_or(PassStatus::Void, |id| sale.pass_status(id)),
+            registered: registered.map(|(id, pass)| (id, pass.clone())).collect(),
+            awaited_moves: sale.after_sale_header().schedule.map_or(0, |it| awaited(it.moves, changed_ms, now_ms)),
+        })
+    }
+}
+
+/// The wait is limited, because a restore can leave the directory's count behind for good.
+fn awaited(moves: u32, changed_ms: u64, now_ms: u64) -> u32 {
+    if now_ms.saturating_sub(changed_ms) < DIRECTORY_LAG_MS { moves } else { 0 }
+}
+
+impl Sale {
+    /// Returns the next passes to update in a wallet.
+    pub fn due_passes(&self, wallet: Wallet, now_ms: u64) -> Vec<DuePass> {
+        let moves = self.after_sale_header().schedule.map_or(0, |it| it.moves);
+        let due = self.extensions.saved_passes.iter().flat_map(|it| it.due(wallet)).take(BATCH_MAX);
+        due.map(|(id, saved)| DuePass {
+            id,
+            saved: saved.clone(),
+            status: self.pass_status(id),
+            awaited_moves: awaited(moves, saved.changed_ms, now_ms),
+        })
+        .collect()
+    }
+
+    fn pass_status(&self, id: PassId) -> PassStatus {
+        let Some(order) = self.order(id.order).filter(|_| self.nth_order(id.ticket.order) == Some(id.order)) else {
+            return PassStatus::Void;
+        };
+        let has_season_code = || {
+            id.wallet() == Wallet::Apple
+                && self.options().shows_season_code
+                && self.season(id.order).is_some_and(|it| it.standing == SeasonStatus::Sold)
+                && self.ticket_codes.generation(id.ticket) == id.generation
+                && !self.is_given_away(id.ticket)
+        };
+        match self.valid_ticket(id.ticket, id.generation) {
+            // A dispute or an incomplete group bars the ticket only for a while.
+            Ok(_) | Err(Reason::Blocked) => PassStatus::Valid { seller: order.partner },
+            Err(Reason::Canceled) if has_season_code() => PassStatus::SeasonOnly,
+            Err(_) => PassStatus::Void,
+        }
+    }
+
+    /// Accepts a pass whose ticket has ended meanwhile, so that it gets voided.
+    pub(crate) fn save_pass(&mut self, id: PassId, push_token: &str, language: &str) -> CommandResult {
+        check_len(push_token.len().max(language.len()), TEXT_MAX)?;
+        if self.nth_order(id.ticket.order) != Some(id.order) {
+            return Err(Rejection::UnknownOrder);
+        }
+        if u32::from(id.ticket.place) >= self.issued_ticket_count(id.order)
+            || id.generation > self.ticket_codes.generation(id.ticket)
+        {
+            return Err(Rejection::UnknownTicket);
+        }
+        let displaced = self.extensions.saved_passes.as_ref().map_or(Ok(None), |it| it.displaced_by(id))?;
+
+        self.checks_passed = true;
+        let passes = Arc::make_mut(self.extensions.saved_passes.get_or_insert_default());
+        passes.insert(id, push_token, language, self.now_ms);
+        if let Some(old) = displaced {
+            passes.remove(old);
+        }
+        success()
+    }
+
+    pub(crate) fn forget_pass(&mut self, id: PassId) -> CommandResult {
+        self.checks_passed = true;
+        if let Some(passes) = &mut self.extensions.saved_passes {
+            Arc::make_mut(passes).remove(id);
+        }
+        success()
+    }
+
+    /// Each pass comes with the `changed_ms` that it had when it was read. One that has changed since stays due.
+    pub(crate) fn record_pass_updates(&mut self, updated: &[(PassId, u64)], gone: &[(PassId, u64)]) -> CommandResult {
+        check_len(updated.len().saturating_add(gone.len()), BATCH_MAX)?;
+
+        self.checks_passed = true;
+        if let Some(passes) = &mut self.extensions.saved_passes {
+            let passes = Arc::make_mut(passes);
+            for (id, changed_ms) in updated {
+                if passes.is_unchanged_since(*id, *changed_ms) {
+                    passes.mark_updated(*id);
+                }
+            }
+            for (id, changed_ms) in gone {
+                if passes.is_unchanged_since(*id, *changed_ms) {
+                    passes.remove(*id);
+                }
+            }
+        }
+        success()
+    }
+}
