@@ -29,8 +29,9 @@ pub enum Wallet {
 pub enum Keeper {
     /// An Apple device, by the hash of its library identifier.
     Device { id: u128 },
-    /// Google stores one object for all of a buyer's devices.
-    Google,
+    /// Google stores one object for all of a buyer's devices. A link that Google's API has not confirmed names a
+    /// further object, with an edition above 0.
+    Google { edition: u32 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,7 +58,7 @@ pub struct SavedPasses {
 }
 
 stored!(Wallet: 1 Apple, 2 Google);
-stored!(Keeper: 1 Device { id }, 2 Google);
+stored!(Keeper: 1 Device { id }, 2 Google { edition });
 stored!(PassId: order ticket generation keeper);
 stored!(SavedPass: push_token language changed_ms);
 stored!(SavedPasses: all due);
@@ -66,7 +67,7 @@ impl PassId {
     pub fn wallet(self) -> Wallet {
         match self.keeper {
             Keeper::Device { .. } => Wallet::Apple,
-            Keeper::Google => Wallet::Google,
+            Keeper::Google { .. } => Wallet::Google,
         }
     }
 
@@ -87,13 +88,17 @@ impl SavedPasses {
         rest.take_while(move |(it, _)| *it == wallet).filter_map(|(_, id)| Some((*id, self.all.get(id)?)))
     }
 
-    /// Returns the pass that must make room for a new one. An earlier holder never displaces a later one's.
+    /// Returns the pass that must make room for a new one. An earlier holder never displaces a later one's, and a
+    /// Google object stays until it has been voided.
     pub(crate) fn displaced_by(&self, new: PassId) -> Result<Option<PassId>, Rejection> {
         let own = Vec::from_iter(self.of_order(new.order).filter(|(id, _)| id.ticket == new.ticket));
         if own.len() < PASSES_PER_TICKET_MAX || self.all.contains_key(&new) {
             return Ok(None);
         }
-        let candidates = own.into_iter().filter(|(id, _)| id.generation <= new.generation);
+        let candidates = own.into_iter().filter(|(id, _)| match id.wallet() {
+            Wallet::Apple => id.generation <= new.generation,
+            Wallet::Google => id.generation < new.generation && !self.due.contains(&(Wallet::Google, *id)),
+        });
         let oldest = candidates.min_by_key(|(id, pass)| (id.generation, id.wallet(), pass.changed_ms));
         oldest.map(|(id, _)| Some(id)).ok_or(Rejection::TooMuchToKeep { max: PASSES_PER_TICKET_MAX as u32 })
     }

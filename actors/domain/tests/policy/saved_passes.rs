@@ -10,6 +10,7 @@ use crate::policy::shop::{DAY_MS, START_MS, Shop};
 use crate::policy::vault::envelope;
 
 const PHONE: Keeper = Keeper::Device { id: 1 };
+const GOOGLE: Keeper = Keeper::Google { edition: 0 };
 
 fn pass_of(shop: &Shop, order: OrderId, place: usize, keeper: Keeper) -> PassId {
     let ticket = shop.sale.tickets(order).unwrap()[place];
@@ -44,7 +45,7 @@ fn passes_follow_their_tickets_without_a_contact_or_a_destination() {
     let (order, other) = (shop.buy(2, ""), shop.buy(1, ""));
     shop.run(Command::ReissueTicket { order: other, place: 0 });
     assert_eq!(shop.sale.extensions().saved_passes, None);
-    for pass in [pass_of(&shop, order, 0, PHONE), pass_of(&shop, order, 1, Keeper::Google)] {
+    for pass in [pass_of(&shop, order, 0, PHONE), pass_of(&shop, order, 1, GOOGLE)] {
         save(&mut shop, pass).unwrap();
     }
     assert!(shop.sale.has_background_work());
@@ -71,7 +72,7 @@ fn earlier_holder_cannot_displace_the_devices_of_a_later_one() {
     assert_eq!(save(&mut shop, PassId { generation: 1, ..old }), Err(Rejection::UnknownTicket));
     save(&mut shop, old).unwrap();
     shop.run(Command::ReissueTicket { order, place: 0 });
-    let google = pass_of(&shop, order, 0, Keeper::Google);
+    let google = pass_of(&shop, order, 0, GOOGLE);
     save(&mut shop, google).unwrap();
     for id in 0..20 {
         save(&mut shop, PassId { keeper: Keeper::Device { id }, ..google }).unwrap();
@@ -82,12 +83,31 @@ fn earlier_holder_cannot_displace_the_devices_of_a_later_one() {
 }
 
 #[test]
+fn google_object_is_kept_until_it_has_been_voided() {
+    let mut shop = Shop::new("");
+    let order = shop.buy(1, "");
+    let save_edition = |shop: &mut Shop, edition: u32| {
+        let pass = pass_of(shop, order, 0, Keeper::Google { edition });
+        save(shop, pass)
+    };
+    for edition in 0..PASSES_PER_TICKET_MAX as u32 {
+        save_edition(&mut shop, edition).unwrap();
+    }
+    update(&mut shop);
+    assert!(matches!(save_edition(&mut shop, 99), Err(Rejection::TooMuchToKeep { .. })));
+    shop.run(Command::ReissueTicket { order, place: 0 });
+    assert!(matches!(save_edition(&mut shop, 0), Err(Rejection::TooMuchToKeep { .. })));
+    assert_eq!(update(&mut shop), [true; PASSES_PER_TICKET_MAX]);
+    save_edition(&mut shop, 0).unwrap();
+}
+
+#[test]
 fn devices_are_erased_with_the_buyer() {
     let mut shop = Shop::new("");
     let (order, other) = (shop.buy(1, ""), shop.buy(1, ""));
     let contact = envelope("ada@example.org", |tags, tag| (tags.mail, tags.mailbox) = (tag, tag));
     shop.run(Service::DescribeOrder { order, contact: Some(contact), referral: String::new() });
-    let passes = [(order, PHONE), (order, Keeper::Google), (other, PHONE)];
+    let passes = [(order, PHONE), (order, GOOGLE), (other, PHONE)];
     let passes = passes.map(|(order, keeper)| pass_of(&shop, order, 0, keeper));
     for pass in passes {
         save(&mut shop, pass).unwrap();

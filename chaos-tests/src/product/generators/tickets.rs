@@ -38,7 +38,11 @@ pub(crate) const GENERATORS: &[Generator] = &[
 /// Saves a wallet pass, and then records its update or removes it.
 fn wallet_pass(d: &Draw<'_>) -> Option<()> {
     let ticket = d.ticket()?;
-    let keeper = if d.one_in(2) { Keeper::Google } else { Keeper::Device { id: d.below(2).into() } };
+    let keeper = if d.one_in(2) {
+        Keeper::Google { edition: u32::from(d.one_in(2)) }
+    } else {
+        Keeper::Device { id: d.below(2).into() }
+    };
     let pass = PassId { order: ticket.order, ticket: ticket.number, generation: ticket.generation, keeper };
     d.send(Service::SavePass { pass, push_token: "0a".into(), language: "en".into() })?;
     if d.one_in(3) {

@@ -252,7 +252,19 @@ mod tests {
         let fields = google::Patch::from(google).fields;
         assert_eq!(fields["seatInfo"].get("row"), Some(&Value::Null));
         assert_eq!(fields.get("validTimeInterval"), Some(&Value::Null));
-        assert_eq!(fields.get("rotatingBarcode"), None);
+        assert_eq!(fields["rotatingBarcode"]["type"], "QR_CODE");
+    }
+
+    #[test]
+    fn edition_changes_with_the_pass_and_a_void_one_has_no_key() {
+        let edition = |seat, moves| passes(&face(&[["Hall", "1", seat]])).0.edition(moves);
+        assert_eq!(edition("1", 0), edition("1", 0));
+        assert!(edition("1", 0) != edition("2", 0) && edition("1", 0) != edition("1", 2));
+        let void = passes(&PassContent { is_void: true, ..face(&[]) }).0;
+        let patch = google::Patch::from(void.with_edition(10));
+        assert_eq!(patch.pass.object_id(), "33.7-1-2-0-9f3a21-0000000a");
+        assert_eq!(patch.fields, json!({ "state": "INACTIVE" }));
+        assert_eq!(patch.pass.object.get("rotatingBarcode"), None);
     }
 
     #[test]

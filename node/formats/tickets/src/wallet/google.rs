@@ -10,35 +10,36 @@ use sha2::{Digest as _, Sha256};
 use super::{Lifetime, PassContent, Style, json_object};
 use crate::rotating::{DIGITS, PERIOD_S};
 
+/// The state that moves a pass to the wallet's expired ones.
+const VOID: &str = "INACTIVE";
+/// The only field with the key of the rotating code.
+const BARCODE: &str = "rotatingBarcode";
+
 /// The two resources, as the Wallet API takes them.
 pub struct Pass {
     pub class: Value,
     pub object: Value,
 }
 
-/// A change to an object that Google has stored. It never contains a code or a key.
+/// A change to an object whose link was handed out.
 pub struct Patch {
-    pub object_id: String,
-    /// The class that the object belongs to afterwards, which must be stored first.
-    pub class: Option<Value>,
+    /// The whole pass, for when Google does not have the object yet.
+    pub pass: Pass,
     pub fields: Value,
 }
 
-impl Patch {
-    /// Moves a pass to the wallet's expired ones.
-    pub fn void(issuer_id: &str, serial: &str) -> Patch {
-        Patch { object_id: format!("{issuer_id}.{serial}"), class: None, fields: json!({ "state": "INACTIVE" }) }
-    }
-}
-
 impl From<Pass> for Patch {
-    fn from(Pass { class, object }: Pass) -> Patch {
+    fn from(pass: Pass) -> Patch {
+        let object = &pass.object;
+        if object["state"] == VOID {
+            return Patch { pass, fields: json!({ "state": VOID }) };
+        }
         // A patch keeps the fields that it omits, so those that the pass no longer has are sent as null.
-        let names = ["classId", "state", "ticketNumber", "ticketType", "textModulesData", "validTimeInterval"];
+        let names = ["classId", "state", "ticketNumber", "ticketType", "textModulesData", "validTimeInterval", BARCODE];
         let mut fields: Value = names.into_iter().map(|name| (name, object[name].clone())).collect();
         let seat = ["section", "row", "seat"].into_iter().map(|name| (name, object["seatInfo"][name].clone()));
         fields["seatInfo"] = seat.collect();
-        Patch { object_id: object["id"].as_str().unwrap_or_default().into(), class: Some(class), fields }
+        Patch { pass, fields }
     }
 }
 
@@ -55,10 +56,15 @@ impl Pass {
     pub fn new(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
         let class = class(content, style, issuer_id);
         let localized = |text: &str| localized(style, text);
+        let id = format!("{issuer_id}.{}", content.serial);
+        if content.is_void {
+            let object = json!({ "id": id, "classId": class["id"], "state": VOID });
+            return Pass { class, object };
+        }
         // The pass omits the static code, because a screenshot of that would stay valid. It omits the holder's
         // name, because Google stores the object where no erasure reaches.
         let mut object = json!({
-            "id": format!("{issuer_id}.{}", content.serial),
+            "id": id,
             "classId": class["id"],
             "state": "ACTIVE",
             "ticketNumber": content.number,
@@ -95,6 +101,33 @@ impl Pass {
             object["validTimeInterval"] = json!({ "end": { "date": expiry } });
         }
         Pass { class, object }
+    }
+
+    /// Returns a number above 0 that changes with what the pass shows. `moves` counts the event's reschedulings,
+    /// because an object that once showed the same date may have been patched since.
+    pub fn edition(&self, moves: u32) -> u32 {
+        let hash: [u8; 32] = Sha256::digest(format!("{moves} {}", self.object_without_key())).into();
+        u32::from_le_bytes(hash.first_chunk().copied().unwrap_or_default()).max(1)
+    }
+
+    /// Gives the object the ID of an edition. Edition 0 keeps the ticket's own.
+    pub fn with_edition(mut self, edition: u32) -> Pass {
+        if edition > 0 {
+            self.object["id"] = format!("{}-{edition:08x}", self.object_id()).into();
+        }
+        self
+    }
+
+    pub fn object_id(&self) -> &str {
+        self.object["id"].as_str().unwrap_or_default()
+    }
+
+    fn object_without_key(&self) -> Value {
+        let mut object = self.object.clone();
+        if let Some(fields) = object.as_object_mut() {
+            fields.remove(BARCODE);
+        }
+        object
     }
 }
 
@@ -163,13 +196,24 @@ impl Account {
     /// It names the pass by its ID, because anybody who sees the link can read the token, and the pass has a key.
     pub fn sign(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
         let object = json!({ "id": pass.object["id"], "classId": pass.class["id"] });
+        self.save_token(&json!({ "eventTicketObjects": [object] }), origins, now_s)
+    }
+
+    /// Returns a token that creates a pass which Google may not have. The pass has no barcode until it is patched,
+    /// because the key must stay out of the link.
+    pub fn sign_unstored(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
+        let payload = json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object_without_key()] });
+        self.save_token(&payload, origins, now_s)
+    }
+
+    fn save_token(&self, payload: &Value, origins: &[String], now_s: u64) -> Result<String, &'static str> {
         self.token(&json!({
             "iss": self.email,
             "aud": "google",
             "typ": "savetowallet",
             "iat": now_s,
             "origins": origins,
-            "payload": { "eventTicketObjects": [object] },
+            "payload": payload,
         }))
     }
 

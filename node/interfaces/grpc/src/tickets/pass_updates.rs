@@ -11,19 +11,19 @@ use futures::future::{BoxFuture, join_all};
 use onsale_actors::outbox_worker::passes::{PassUpdate, PassUpdater};
 use onsale_auth::OrganiserScope;
 use onsale_core::ids::{ChannelId, SaleId};
-use onsale_domain::orders::saved_passes::Wallet;
+use onsale_domain::orders::saved_passes::{Keeper, Wallet};
 use onsale_domain::tickets::passes::{DuePass, PassStatus};
 use onsale_engine::notifier::Notifier;
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::seat_names::SeatNames;
 use onsale_engine::wallets::Wallets;
-use onsale_tickets::wallet::{google, serial};
+use onsale_tickets::wallet::google;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::Tickets;
-use super::passes::{describe, knows_moves, ticket_id, ticket_request};
+use super::passes::{describe, describe_void, knows_moves, ticket_id, ticket_request};
 use crate::{Partners, Port};
 
 const GOOGLE_CALLS_MAX: usize = 4;
@@ -89,17 +89,17 @@ impl Updater {
     }
 
     async fn patch(&self, event: SaleId, pass: &DuePass) -> anyhow::Result<PassUpdate> {
-        if self.wallets.google_api.is_none() {
+        let (Some(_), Keeper::Google { edition }) = (&self.wallets.google_api, pass.id.keeper) else {
             return Ok(PassUpdate::Done);
-        }
+        };
         let permit = Arc::clone(&self.google_calls).acquire_owned().await?;
-        let issuer_id = &self.wallets.config.google_issuer_id;
-        let patch = match pass.status {
+        let router = self.router.upgrade().context("the node is stopping")?;
+        let language = &pass.saved.language;
+        let (content, style) = match pass.status {
             PassStatus::Void | PassStatus::SeasonOnly => {
-                google::Patch::void(issuer_id, &serial(event, ticket_id(pass.id)))
+                describe_void(router.as_ref(), &self.notifier, event, ticket_id(pass.id), language)?
             }
             PassStatus::Valid { seller } => {
-                let router = self.router.upgrade().context("the node is stopping")?;
                 // As on the peer port, the read stays on this node, which leads the sale.
                 let tickets = Tickets { names: self.names.clone(), ..Tickets::new(Port::Peers(Arc::clone(&router))) };
                 let reader =
@@ -109,12 +109,12 @@ impl Updater {
                 let ticket = read.tickets.pop().context("the ticket is gone")?;
                 // The holder of this pass must not get the key of a later generation.
                 ensure!(ticket.generation == u32::from(pass.id.generation), "the ticket has just been reissued");
-                let language = &pass.saved.language;
-                let (content, style) =
-                    describe(router.as_ref(), &self.notifier, event, ticket, language, Wallet::Google)?;
-                google::Patch::from(google::Pass::new(&content, &style, issuer_id))
+                describe(router.as_ref(), &self.notifier, event, ticket, language, Wallet::Google)?
             }
         };
+        drop(router);
+        let issuer_id = &self.wallets.config.google_issuer_id;
+        let patch = google::Patch::from(google::Pass::new(&content, &style, issuer_id).with_edition(edition));
         let wallets = Arc::clone(&self.wallets);
         tokio::task::spawn_blocking(move || {
             let _permit = permit;

@@ -68,26 +68,41 @@ impl Tickets {
         let pass = google::Pass::new(&content, &style, issuer_id);
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
-        let response = run_blocking(move || {
-            let jwt = match wallets.google_api.as_ref().filter(|_| is_operator) {
-                None => None,
-                Some(api) if api.store(&pass, now_s, deadline - Instant::now()) => {
-                    Some(api.account.sign(&pass, &wallets.config.google_origins, now_s).map_err(status::internal)?)
+        let (moves, can_save) = (known_moves(partners.router.as_ref(), event), can_save_passes(partners));
+        let (response, edition) = run_blocking(move || {
+            let origins = &wallets.config.google_origins;
+            // The other half of the time is left for `SavePass`.
+            let limit = (deadline - Instant::now()) / 2;
+            let (pass, edition, jwt) = match wallets.google_api.as_ref().filter(|_| is_operator) {
+                None => (pass, 0, None),
+                Some(api) if api.store(&pass, now_s, limit) => {
+                    let jwt = api.account.sign(&pass, origins, now_s);
+                    (pass, 0, Some(jwt))
+                }
+                // Google may have an outdated object, which no link can change. The sale's update adds the barcode.
+                Some(api) if can_save && api.may_store_later() => {
+                    let edition = pass.edition(moves);
+                    let pass = pass.with_edition(edition);
+                    let jwt = api.account.sign_unstored(&pass, origins, now_s);
+                    (pass, edition, Some(jwt))
                 }
                 Some(_) => return Err(status::signer_failed()),
             };
-            Ok(GetGooglePassResponse {
+            let jwt = jwt.transpose().map_err(status::internal)?;
+            let response = GetGooglePassResponse {
                 class_json: pass.class.to_string(),
                 object_json: pass.object.to_string(),
                 save_url: jwt.as_deref().map(google::save_url).unwrap_or_default(),
                 jwt: jwt.unwrap_or_default(),
-            })
+            };
+            Ok((response, edition))
         })
         .await?;
         // The link is handed out only once the sale knows that it must keep the pass up to date.
-        if !response.jwt.is_empty() && can_save_passes(partners) {
+        if !response.jwt.is_empty() && can_save {
             let order = OrderId(parse_id("order_id", &message.order_id)?);
-            let pass = PassId { order, ticket: id.number, generation: id.generation, keeper: Keeper::Google };
+            let keeper = Keeper::Google { edition };
+            let pass = PassId { order, ticket: id.number, generation: id.generation, keeper };
             let save = Service::SavePass { pass, push_token: String::new(), language: language.into() };
             call.send(vec![(event, save)]).await?;
         }
@@ -209,8 +224,12 @@ pub(super) fn can_save_passes(partners: &Partners) -> bool {
 
 /// Returns whether this node's directory, from which a pass takes its date and venue, has that many reschedulings.
 pub(super) fn knows_moves(router: &dyn Router, sale: SaleId, moves: u32) -> bool {
+    known_moves(router, sale) >= moves
+}
+
+fn known_moves(router: &dyn Router, sale: SaleId) -> u32 {
     let last_move = router.event(sale).and_then(|it| it.details.last_move);
-    last_move.map_or(0, |it| it.number) >= moves
+    last_move.map_or(0, |it| it.number)
 }
 
 /// Returns the content and the style of a ticket's pass.

@@ -70,13 +70,18 @@ impl GoogleApi {
         send(self.agent.post(format!("{}/eventTicketClass", self.url)), &pass.class)?;
         let objects = format!("{}/eventTicketObject", self.url);
         if send(self.agent.post(&objects), &pass.object)? == CONFLICT {
-            let id = pass.object["id"].as_str().unwrap_or_default();
-            send(self.agent.put(format!("{objects}/{id}")), &pass.object)?;
+            let status = send(self.agent.put(format!("{objects}/{}", pass.object_id())), &pass.object)?;
+            ensure!(status != CONFLICT, "HTTP {status}");
         }
         Ok(())
     }
 
-    /// Changes a stored object. This blocks. After an error, try again later.
+    /// Returns whether this node may hand out a pass that Google does not have yet. A test copy may not. This blocks.
+    pub fn may_store_later(&self) -> bool {
+        onsale_outbound::copy::check().is_ok()
+    }
+
+    /// Changes an object, or creates it if its link has not been used. This blocks. After an error, try again later.
     pub fn patch(&self, patch: &Patch) -> anyhow::Result<PassUpdate> {
         let deadline = Instant::now() + PATCH_TIMEOUT;
         let bearer = format!("Bearer {}", self.token(super::now_s() as u64, deadline)?);
@@ -86,16 +91,29 @@ impl GoogleApi {
             response.body_mut().read_to_vec()?;
             Ok(response.status().as_u16())
         };
-        let mut status = 200;
-        if let Some(class) = patch.class.as_ref().filter(|class| *lock(&self.patched_class) != class["id"]) {
-            status = send(self.agent.post(format!("{}/eventTicketClass", self.url)), class)?;
-            if matches!(status, 200 | CONFLICT) {
-                *lock(&self.patched_class) = class["id"].clone();
+        let Pass { class, object } = &patch.pass;
+        let store_class = || -> anyhow::Result<u16> {
+            if *lock(&self.patched_class) == class["id"] {
+                return Ok(200);
             }
+            let status = send(self.agent.post(format!("{}/eventTicketClass", self.url)), class)?;
+            if !matches!(status, 200 | CONFLICT) {
+                return Ok(status);
+            }
+            *lock(&self.patched_class) = class["id"].clone();
+            Ok(200)
+        };
+        let objects = format!("{}/eventTicketObject", self.url);
+        let mut status = if patch.fields["classId"].is_null() { 200 } else { store_class()? };
+        if status == 200 {
+            status = send(self.agent.patch(format!("{objects}/{}", patch.pass.object_id())), &patch.fields)?;
         }
-        if matches!(status, 200 | CONFLICT) {
-            let url = format!("{}/eventTicketObject/{}", self.url, patch.object_id);
-            status = send(self.agent.patch(url), &patch.fields)?;
+        // Google keeps an object that exists, so the link then saves this one, even if it is void.
+        if status == 404 {
+            status = store_class()?;
+            if status == 200 {
+                status = send(self.agent.post(&objects), object)?;
+            }
         }
         match status {
             200 => Ok(PassUpdate::Done),
@@ -119,6 +137,7 @@ impl GoogleApi {
         if now_s < until_s {
             return Ok(token);
         }
+        ensure!(!self.account.token_url().is_empty(), "wallet.google_key_file has no token_uri");
         let assertion = self.account.assertion(now_s).map_err(|error| anyhow!(error))?;
         let mut response = with_deadline(deadline, self.agent.post(self.account.token_url()))?.send_form([
             ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),

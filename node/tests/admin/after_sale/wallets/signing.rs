@@ -10,7 +10,6 @@ use onsale_tickets::wallet::{PassContent, apple, google};
 use super::*;
 use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold};
 use crate::providers::keys::{CA, MERCHANT, PROVIDER};
-use crate::support::partner::error_reason;
 
 #[tokio::test]
 async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
@@ -94,12 +93,16 @@ fn google_link_never_contains_the_key() {
     node.put_on_sale(event_id);
     let order_id = node.order(best_hold(event_id, 1));
     let request = pb::GetGooglePassRequest { event_id, order_id, place: 1, ..Default::default() };
-    let get = || node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", request.clone());
-    assert_eq!(error_reason(get()), "SIGNER_FAILED");
-    STATUS.store(200, Ordering::SeqCst);
-    let claims = URL_SAFE_NO_PAD.decode(get().unwrap().jwt.split('.').nth(1).unwrap()).unwrap();
-    let claims = String::from_utf8(claims).unwrap();
-    assert!(claims.contains("classId") && !claims.contains("rotatingBarcode"), "{claims}");
+    for status in [503, 200] {
+        STATUS.store(status, Ordering::SeqCst);
+        let pass = node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", request.clone()).unwrap();
+        let claims = URL_SAFE_NO_PAD.decode(pass.jwt.split('.').nth(1).unwrap()).unwrap();
+        let claims = String::from_utf8(claims).unwrap();
+        let object: Value = pass.object_json.parse().unwrap();
+        let key = object["rotatingBarcode"]["totpDetails"]["parameters"][0]["key"].as_str().unwrap();
+        assert!(claims.contains("classId") && !claims.contains("rotatingBarcode") && !claims.contains(key), "{claims}");
+        assert_eq!(claims.contains("eventTicketClasses"), status == 503);
+    }
 }
 
 #[tokio::test]

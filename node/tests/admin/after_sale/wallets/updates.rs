@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io::Cursor;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU16, AtomicUsize, Ordering::SeqCst};
 
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
@@ -23,6 +23,7 @@ const PASS_TYPE: &str = "pass.example.shop";
 static PUSH_STATUS: AtomicU16 = AtomicU16::new(503);
 static REFUSED: AtomicUsize = AtomicUsize::new(0);
 static PUSHED: AtomicUsize = AtomicUsize::new(0);
+static IS_GOOGLE_DOWN: AtomicBool = AtomicBool::new(false);
 /// Google's classes and objects, by ID.
 static STORED: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
 
@@ -58,6 +59,9 @@ fn start_push_service() -> String {
 /// Inserts and patches resources. An ID can be inserted once, and an object's class must exist.
 fn google_status(request: &http::Request) -> u16 {
     let Some(path) = request.path().strip_prefix("/walletobjects/v1/") else { return 200 };
+    if IS_GOOGLE_DOWN.load(SeqCst) {
+        return 503;
+    }
     let (body, mut stored) = (request.json(), STORED.lock().unwrap());
     if body["classId"].as_str().is_some_and(|class| !stored.contains_key(class)) {
         return 404;
@@ -65,7 +69,7 @@ fn google_status(request: &http::Request) -> u16 {
     match (request.method.as_str(), path.split_once('/')) {
         ("POST", None) if stored.contains_key(body["id"].as_str().unwrap()) => return 409,
         ("POST", None) => _ = stored.insert(body["id"].as_str().unwrap().to_owned(), body.clone()),
-        ("PATCH", Some(("eventTicketObject", id))) if stored.contains_key(id) => {
+        ("PATCH" | "PUT", Some(("eventTicketObject", id))) if stored.contains_key(id) => {
             let object = stored.get_mut(id).unwrap();
             for (name, value) in body.as_object().unwrap() {
                 object[name] = value.clone();
@@ -188,10 +192,12 @@ fn saved_passes_follow_a_postponement_and_are_voided_by_a_reissue() {
         };
         node.shop_send("reissue_ticket", request).unwrap();
     };
-    let request = pb::GetGooglePassRequest { event_id, order_id: order_id.clone(), place: 1, ..Default::default() };
-    let google = node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", request).unwrap();
-    let first_object: Value = google.object_json.parse().unwrap();
-    let stored = |id: &Value| STORED.lock().unwrap()[id.as_str().unwrap()].clone();
+    let google_object = || -> Value {
+        let request = pb::GetGooglePassRequest { event_id, order_id: order_id.clone(), place: 1, ..Default::default() };
+        node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", request).unwrap().object_json.parse().unwrap()
+    };
+    let first_object = google_object();
+    let stored = |id: &Value| STORED.lock().unwrap().get(id.as_str().unwrap()).cloned().unwrap_or_default();
     let mut phone = Phone { pass: apple_pass(), tag: String::new() };
     let code = phone.pass["barcodes"][0]["message"].clone();
 
@@ -211,7 +217,18 @@ fn saved_passes_follow_a_postponement_and_are_voided_by_a_reissue() {
         class["dateTime"]["start"].as_str()?.starts_with("2099-06-01").then_some(())
     });
 
+    // Saving again makes a second object only if Google does not confirm the first. It gets its barcode later.
+    assert_eq!(google_object()["id"], first_object["id"]);
+    IS_GOOGLE_DOWN.store(true, SeqCst);
+    let second_id = google_object()["id"].clone();
+    assert!(second_id != first_object["id"] && second_id == google_object()["id"]);
+    IS_GOOGLE_DOWN.store(false, SeqCst);
+    until("the second object has its barcode", || {
+        (stored(&second_id)["rotatingBarcode"] == first_object["rotatingBarcode"]).then_some(())
+    });
+
     phone.follow(reissue);
+    until("the second object is void", || (stored(&second_id)["state"] == "INACTIVE").then_some(()));
     assert!(phone.pass["voided"] == true && phone.pass["barcodes"].is_null());
     until("Google's pass is void", || (stored(&first_object["id"])["state"] == "INACTIVE").then_some(()));
     assert_eq!(stored(&first_object["id"])["rotatingBarcode"], first_object["rotatingBarcode"]);
