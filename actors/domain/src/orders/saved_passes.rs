@@ -165,22 +165,40 @@ impl Sale {
         }
     }
 
-    /// Forgets the devices of the orders and tickets to which these vault entries belong. Google's passes name nobody,
-    /// and stay so that they can still be voided.
+    /// Forgets the devices of the orders and tickets to which these vault entries belong, and of the orders that
+    /// they were exchanged for.
     pub(crate) fn erase_devices(&mut self, envelopes: &[u32]) {
-        let Some(passes) = &mut self.extensions.saved_passes else { return };
-        for entry in envelopes.iter().filter_map(|number| self.vault.get(*number)) {
-            let (order, place) = match entry.origin {
-                Origin::Order { order } => (order, None),
-                Origin::Ticket { order, place } | Origin::Recipient { order, place } => (order, Some(place)),
+        if self.extensions.saved_passes.is_none() {
+            return;
+        }
+        for number in envelopes {
+            let (order, place) = match self.vault.get(*number).map(|it| it.origin) {
+                Some(Origin::Order { order }) => (order, None),
+                Some(Origin::Ticket { order, place } | Origin::Recipient { order, place }) => (order, Some(place)),
                 _ => continue,
             };
-            let is_erased = |id: &PassId| id.wallet() == Wallet::Apple && place.is_none_or(|it| it == id.ticket.place);
-            let erased: Vec<PassId> = passes.of_order(order).map(|(id, _)| id).filter(is_erased).collect();
+            for owner in self.descendants(order) {
+                // An exchange renumbers the tickets.
+                self.erase_order_devices(owner, place.filter(|_| owner == order));
+            }
+        }
+    }
+
+    /// Forgets the devices of one ticket, or of the whole order. Google's passes name nobody, and stay so that they can
+    /// still be voided.
+    pub(crate) fn erase_order_devices(&mut self, order: OrderId, place: Option<u16>) {
+        let erased = Vec::from_iter(self.devices(order).filter(|id| place.is_none_or(|it| it == id.ticket.place)));
+        if let Some(passes) = &mut self.extensions.saved_passes {
             for id in erased {
                 Arc::make_mut(passes).remove(id);
             }
         }
+    }
+
+    /// Returns the passes of an order that Apple devices have registered.
+    pub(crate) fn devices(&self, order: OrderId) -> impl Iterator<Item = PassId> {
+        let saved = self.extensions.saved_passes.iter().flat_map(move |it| it.of_order(order));
+        saved.map(|(id, _)| id).filter(|id| id.wallet() == Wallet::Apple)
     }
 
     /// Updates the passes of reinstated orders, which the restore had voided or set back.

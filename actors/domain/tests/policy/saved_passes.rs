@@ -114,4 +114,10 @@ fn devices_are_erased_with_the_buyer() {
     }
     shop.run(Service::EraseEnvelopes { numbers: vec![0] });
     assert_eq!([saved(&shop, order), saved(&shop, other)].concat(), passes[1..]);
+
+    // The device of an order without a contact expires with the order's texts.
+    shop.now_ms = START_MS + 1_000 * DAY_MS;
+    assert!(shop.sale.has_overdue_texts(START_MS, shop.now_ms));
+    shop.run(Service::ExpireTexts { starts_at_ms: START_MS });
+    assert_eq!([saved(&shop, order), saved(&shop, other)].concat(), passes[1..2]);
 }

@@ -54,6 +54,7 @@ impl Part for Undo {
             envelopes.extend(sale.remove_imported_order(*order, cx.changes));
         }
         if !envelopes.is_empty() {
+            sale.erase_devices(&envelopes);
             sale.vault.erase_and_count(&envelopes);
         }
         for (key, amount) in &record.vouchers {

@@ -1,8 +1,9 @@
 //! `ExpireTexts`: erases the next batch of free texts that are stored outside the vault, because they may name people.
 //!
-//! An order's texts are its partner's references, its receipts and its group's name. They expire with the period of
-//! contacts, or when the event ends if the contact was erased: until then, a partner needs them to serve the tickets. An
-//! event's note has the same period. The notes of an organiser's cash sessions are kept as long as its invoices.
+//! An order's texts are its partner's references, its receipts, its group's name and the devices that have its wallet
+//! passes. They expire with the period of contacts, or when the event ends if the contact was erased: until then, a
+//! partner needs them to serve the tickets. An event's note has the same period. The notes of an organiser's cash
+//! sessions are kept as long as its invoices.
 
 use std::sync::Arc;
 
@@ -108,7 +109,10 @@ impl Sale {
         let orders = (0..self.orders_placed()).filter_map(move |number| {
             let order = self.nth_order(number)?;
             let record = self.after_sale_record(order);
-            if !record.is_some_and(has_texts) && self.order_reference(order).is_none() {
+            if !record.is_some_and(has_texts)
+                && self.order_reference(order).is_none()
+                && self.devices(order).next().is_none()
+            {
                 return None;
             }
             let contact = record.and_then(|it| it.contact).filter(|_| self.vault.header().erased > 0);
@@ -130,6 +134,7 @@ impl Sale {
 
     fn erase_order_texts(&mut self, order: OrderId) {
         self.erase_order_references(order);
+        self.erase_order_devices(order, None);
         if self.after_sale_record(order).is_some_and(has_texts) {
             self.change_after_sale_record(order, |record| {
                 record.receipts.clear();
