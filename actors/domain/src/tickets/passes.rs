@@ -29,7 +29,8 @@ pub enum PassStatus {
         seller: PartnerId,
     },
     Void,
-    /// The ticket has ended, but the pass has a season code, which still admits to the other dates.
+    /// The pass has a season code and must stay as it is. Either the ticket has ended and the code still admits to the
+    /// other dates, or the next code is not this holder's.
     SeasonOnly,
 }
 
@@ -117,6 +118,9 @@ impl Sale {
                 && !self.is_given_away(id.ticket)
         };
         match self.valid_ticket(id.ticket, id.generation) {
+            Ok(_) | Err(Reason::Blocked) if has_season_code() && self.awaits_new_address(id.ticket) => {
+                PassStatus::SeasonOnly
+            }
             // A dispute or an incomplete group bars the ticket only for a while.
             Ok(_) | Err(Reason::Blocked) => PassStatus::Valid { seller: order.partner },
             Err(Reason::Canceled) if has_season_code() => PassStatus::SeasonOnly,

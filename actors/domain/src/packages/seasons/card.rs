@@ -99,6 +99,16 @@ impl Sale {
         self.options().shows_season_code.then(|| self.season_code(ticket))?
     }
 
+    /// Returns whether another event has replaced a ticket's season code for a new email address, which this event has
+    /// yet to get. The ticket's generation then still belongs to the previous address.
+    pub(crate) fn awaits_new_address(&self, number: TicketNumber) -> bool {
+        let Ok(ticket) = self.ticket(number) else { return false };
+        self.commitments().card_issuer(&ticket).is_some_and(|first| {
+            let card = self.extensions.season_cards.card(first, (ticket.order, number.place));
+            card.email_change > self.email_changes(ticket.order)
+        })
+    }
+
     /// Returns the ticket that a season code names, and whether it is that ticket's current code.
     pub fn read_season_code(&self, code: &str) -> Option<(TicketNumber, bool)> {
         let code = Some(code.trim()).filter(|it| is_code(it))?;
