@@ -115,6 +115,20 @@ impl SavedPasses {
         self.mark_updated(id);
     }
 
+    /// Returns the passes of an order that Apple devices have registered.
+    pub(crate) fn devices(&self, order: OrderId) -> impl Iterator<Item = PassId> {
+        self.of_order(order).map(|(id, _)| id).filter(|id| id.wallet() == Wallet::Apple)
+    }
+
+    /// Forgets the devices of one ticket, or of the whole order. Google's passes name nobody, and stay so that they can
+    /// still be voided.
+    pub(crate) fn remove_devices(self: &mut Arc<Self>, order: OrderId, place: Option<u16>) {
+        let erased = Vec::from_iter(self.devices(order).filter(|id| place.is_none_or(|it| it == id.ticket.place)));
+        for id in erased {
+            Arc::make_mut(self).remove(id);
+        }
+    }
+
     pub(crate) fn mark_updated(&mut self, id: PassId) {
         self.due.remove(&(id.wallet(), id));
     }
@@ -179,26 +193,11 @@ impl Sale {
             };
             for owner in self.descendants(order) {
                 // An exchange renumbers the tickets.
-                self.erase_order_devices(owner, place.filter(|_| owner == order));
+                if let Some(passes) = &mut self.extensions.saved_passes {
+                    passes.remove_devices(owner, place.filter(|_| owner == order));
+                }
             }
         }
-    }
-
-    /// Forgets the devices of one ticket, or of the whole order. Google's passes name nobody, and stay so that they can
-    /// still be voided.
-    pub(crate) fn erase_order_devices(&mut self, order: OrderId, place: Option<u16>) {
-        let erased = Vec::from_iter(self.devices(order).filter(|id| place.is_none_or(|it| it == id.ticket.place)));
-        if let Some(passes) = &mut self.extensions.saved_passes {
-            for id in erased {
-                Arc::make_mut(passes).remove(id);
-            }
-        }
-    }
-
-    /// Returns the passes of an order that Apple devices have registered.
-    pub(crate) fn devices(&self, order: OrderId) -> impl Iterator<Item = PassId> {
-        let saved = self.extensions.saved_passes.iter().flat_map(move |it| it.of_order(order));
-        saved.map(|(id, _)| id).filter(|id| id.wallet() == Wallet::Apple)
     }
 
     /// Updates the passes of reinstated orders, which the restore had voided or set back.

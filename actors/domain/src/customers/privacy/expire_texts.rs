@@ -109,10 +109,9 @@ impl Sale {
         let orders = (0..self.orders_placed()).filter_map(move |number| {
             let order = self.nth_order(number)?;
             let record = self.after_sale_record(order);
-            if !record.is_some_and(has_texts)
-                && self.order_reference(order).is_none()
-                && self.devices(order).next().is_none()
-            {
+            let passes = self.extensions.saved_passes.as_ref();
+            let has_devices = passes.is_some_and(|it| it.devices(order).next().is_some());
+            if !record.is_some_and(has_texts) && self.order_reference(order).is_none() && !has_devices {
                 return None;
             }
             let contact = record.and_then(|it| it.contact).filter(|_| self.vault.header().erased > 0);
@@ -134,7 +133,9 @@ impl Sale {
 
     fn erase_order_texts(&mut self, order: OrderId) {
         self.erase_order_references(order);
-        self.erase_order_devices(order, None);
+        if let Some(passes) = &mut self.extensions.saved_passes {
+            passes.remove_devices(order, None);
+        }
         if self.after_sale_record(order).is_some_and(has_texts) {
             self.change_after_sale_record(order, |record| {
                 record.receipts.clear();
