@@ -89,6 +89,15 @@ fn donation_has_a_chosen_amount_a_receipt_and_a_declaration_but_no_ticket() {
     let request = pb::GetInvoicesRequest { event_id: fund, order_id: order_id.clone(), ..Default::default() };
     let billed: pb::GetInvoicesResponse = node.shop_rpc("get_invoices", request).unwrap();
     assert!(billed.invoices.is_empty());
+    let pass = pb::GetGooglePassRequest {
+        event_id: fund,
+        order_id: order_id.clone(),
+        place: 1,
+        issuer_id: "3388000000012345678".into(),
+        ..Default::default()
+    };
+    let refusal = node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", pass).unwrap_err();
+    assert_eq!(refusal.code(), tonic::Code::NotFound, "{refusal}");
     let request = pb::GetTicketsRequest { event_id: fund, order_id, ..Default::default() };
     let issued: pb::GetTicketsResponse = node.shop_rpc("get_tickets", request).unwrap();
     assert!(issued.tickets.is_empty());

@@ -42,6 +42,10 @@ impl Sale {
                 // An import sends no emails.
                 if matches!(change, MembershipChange::Cards { .. }) {
                     self.announce_tickets(changed);
+                } else {
+                    for (order, _) in changed {
+                        self.mark_passes_changed(order);
+                    }
                 }
             }
         }

@@ -1,5 +1,5 @@
 //! Compares the descriptions of tickets before and after a command, and notifies the buyers and holders of those that
-//! differ. No command has to remember this.
+//! differ. No command has to remember this. It runs without destinations too, for partners and saved wallet passes.
 //!
 //! A new date or venue concerns every order, and `SweepOrders` announces it in batches instead.
 

@@ -15,7 +15,6 @@ pub use record_attempts::Attempts;
 pub use record_delivery::Delivery;
 pub use undelivered::{CAUSE_MAX, RETRYING_MAX, UndeliveredMessage};
 
-use crate::orders::saved_passes::changes_passes;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
 
@@ -336,7 +335,7 @@ impl Sale {
 
     /// Appends an entry about an order to the outbox.
     pub(crate) fn notify(&mut self, order: OrderId, topic: OutboxTopic) {
-        if changes_passes(topic) {
+        if topic.changes_description() {
             self.mark_passes_changed(order);
         }
         // Skip the entry if nobody could receive it: no buyer has contact details, and no destination was chosen.

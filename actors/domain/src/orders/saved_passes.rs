@@ -11,7 +11,6 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::ticket::TicketNumber;
 
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
 
@@ -155,13 +154,6 @@ impl SavedPasses {
     fn next_change_ms(&self, order: OrderId, now_ms: u64) -> u64 {
         self.of_order(order).map(|(_, pass)| pass.changed_ms.saturating_add(1)).fold(now_ms, u64::max)
     }
-}
-
-/// Returns whether a notification means that an order's passes may be out of date.
-pub(crate) fn changes_passes(topic: OutboxTopic) -> bool {
-    use OutboxTopic::*;
-    matches!(topic, EventMoved | EventCancelled | PassShortened | HolderNamed { .. } | CodeChanged { .. } | Reissued)
-        || matches!(topic, Returned { .. } | Reversed { .. })
 }
 
 impl Sale {

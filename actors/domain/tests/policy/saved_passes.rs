@@ -1,11 +1,16 @@
 //! Tests saved wallet passes: when they are due, what they may show, their limit and their erasure.
 
+use std::sync::Arc;
+
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::{Command, Service};
+use onsale_domain::event::policy::Policy;
 use onsale_domain::orders::saved_passes::{Keeper, PASSES_PER_TICKET_MAX, PassId, Wallet};
 use onsale_domain::tickets::passes::PassStatus;
 
+use crate::policy::festival::festival;
 use crate::policy::shop::{DAY_MS, START_MS, Shop};
 use crate::policy::vault::envelope;
 
@@ -62,6 +67,30 @@ fn passes_follow_their_tickets_without_a_contact_or_a_destination() {
     assert_eq!(update(&mut shop), [true, false]);
     shop.run(Service::TakeBack { order, places: vec![1] });
     assert_eq!(update(&mut shop), [true, true]);
+}
+
+#[test]
+fn new_entry_time_makes_only_its_passes_due_without_a_destination() {
+    let mut event = festival(SaleRules::default());
+    let passes = [(0, "Friday"), (1, "Sunday")].map(|(number, day)| {
+        event.buy(&[event.standing(day, 1)]).unwrap();
+        let order = event.sale.nth_order(number).unwrap();
+        let ticket = event.sale.tickets(order).unwrap()[0];
+        let pass = PassId { order, ticket: ticket.number, generation: ticket.generation, keeper: PHONE };
+        event.run(Service::SavePass { pass, push_token: "0a".into(), language: "en".into() });
+        pass
+    });
+    let updated = event.sale.due_passes(Wallet::Apple, 0).iter().map(|it| (it.id, it.saved.changed_ms)).collect();
+    event.run(Service::RecordPassUpdates { updated, gone: Vec::new() });
+    assert!(!event.sale.has_due_passes());
+
+    let (sunday, mut policy) = (event.section("Sunday"), Policy::clone(event.sale.policy()));
+    assert!(policy.destinations.is_empty());
+    for rule in policy.entry.rules.iter_mut().filter(|rule| rule.sections.contains(&sunday)) {
+        rule.from_ms += 60_000;
+    }
+    event.run(Service::for_policy(Arc::new(policy), Default::default()));
+    assert_eq!(Vec::from_iter(event.sale.due_passes(Wallet::Apple, 0).iter().map(|it| it.id)), [passes[1]]);
 }
 
 #[test]

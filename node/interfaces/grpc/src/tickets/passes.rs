@@ -297,14 +297,15 @@ fn event_and_style(
 /// Builds the data that a pass displays. It refuses a ticket that is offered for resale, which has no rotating code.
 fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &str) -> Result<PassContent, Status> {
     let id = id_of(&ticket)?;
-    let last_entry_ms = ticket.entry.as_ref().map_or(0, |entry| entry.until_ms as i64);
-    let visit = event.visit().of_ticket(TicketTimes {
+    // `OrderTickets::read` has copied these from the ticket's description.
+    let times = TicketTimes {
         section: ticket.section,
         own_start_ms: ticket.starts_ms.unwrap_or(0),
         is_timed: ticket.slot_starts_ms.max(ticket.departs_ms) > 0,
         last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
-        ..TicketTimes::default()
-    });
+        arrives_ms: ticket.arrival.as_ref().map_or(0, |stop| stop.at_ms),
+    };
+    let visit = event.visit().of_ticket(times);
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;
     let (mut first, mut others) = (ticket.seat, ticket.also);
     // A trip has one seat, so its legs are named as one.
@@ -328,7 +329,7 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &s
         let zone = own_zone.as_ref().unwrap_or(&event.zone);
         Arrival { at: zone.local(at_ms).to_string(), text: zone.format_time(at_ms) }
     });
-    let last_ms = visit.ends_ms.max(last_entry_ms).max(ticket.arrival.as_ref().map_or(0, |it| it.at_ms as i64));
+    let last_ms = visit.ends_ms.max(times.last_entry_ms as i64);
     let is_long = last_ms.saturating_sub(visit.starts_ms) > SHORT_MAX_MS;
     let expiry = time(last_ms.saturating_add(GRACE_MS)).filter(|_| is_long);
     let ends_ms = if visit.ends_ms == 0 && is_long { last_ms } else { visit.ends_ms };
