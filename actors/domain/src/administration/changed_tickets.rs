@@ -3,7 +3,7 @@
 //!
 //! A new date or venue concerns every order, and `SweepOrders` announces it in batches instead.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_core::features::Feature;
@@ -81,18 +81,23 @@ impl Sale {
         }
         let (mut orders, _) = self.order_book().owners_in(&|section| sections.contains(&section));
         // The order of the seats' owners may differ after a snapshot, and that of the outbox must not.
-        orders.sort_by_key(|order| self.orders.number_of(*order));
+        orders.sort_by_cached_key(|order| self.orders.number_of(*order));
         orders.dedup();
 
-        let has_changed = |ticket: &Ticket| {
+        // Tickets of one product and type have the same times, so a full stadium needs few comparisons.
+        let mut compared = BTreeMap::new();
+        let mut has_changed = |ticket: &Ticket| {
             let ticket_type = self.ticket_class(ticket).kind;
-            let [was, is] = [old, new].map(|catalogue| own_times(catalogue, ticket, ticket_type));
-            let has_ended = (1..=self.now_ms).contains(&was.validity().1) && is.validity().1 <= self.now_ms;
-            !has_ended && (was != is || names.renames(ticket))
+            let key = (ticket.place.section, ticket.last_section, ticket_type);
+            let (has_ended, is_retimed) = *compared.entry(key).or_insert_with(|| {
+                let [was, is] = [old, new].map(|catalogue| own_times(catalogue, ticket, ticket_type));
+                ((1..=self.now_ms).contains(&was.validity().1) && is.validity().1 <= self.now_ms, was != is)
+            });
+            !has_ended && (is_retimed || names.renames(ticket))
         };
         let changed = orders.into_iter().filter_map(|order| {
             let mut tickets = self.tickets(order).ok()?;
-            tickets.retain(has_changed);
+            tickets.retain(&mut has_changed);
             (!tickets.is_empty()).then_some((order, tickets))
         });
         changed.collect()
