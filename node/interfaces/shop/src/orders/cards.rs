@@ -83,7 +83,7 @@ pub fn member_card(
                 @if plan.test_mode { p { (ui::badge(Tone::Warning, cx.t("orders.ticket.test"))) } }
                 dl.ticket-facts {
                     @for (label, value) in facts {
-                        @if !value.is_empty() { div { dt { (label) } dd { bdi { (value) } } } }
+                        @if !value.is_empty() { div { dt { (label) } dd { (value) } } }
                     }
                 }
                 div.ticket-buttons.no-print { @if is_usable { (buttons) } (members::renew_button(cx, card)) }

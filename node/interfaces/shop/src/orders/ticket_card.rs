@@ -55,7 +55,7 @@ pub fn card(
                 @if ticket.has_entered { p { (ui::badge(Tone::Info, cx.t("orders.ticket.used"))) } }
                 dl.ticket-facts {
                     @for (label, value) in facts {
-                        @if !value.is_empty() { div { dt { (label) } dd { bdi { (value) } } } }
+                        @if !value.is_empty() { div { dt { (label) } dd { (value) } } }
                     }
                 }
                 div.ticket-buttons.no-print { (buttons) }
