@@ -429,7 +429,7 @@ console-detail-products-repeat = entries count across all rules, so this rule re
 # $name is quoted.
 console-detail-products-rules = { $name } has entry rules that this form cannot change. Edit the entry rules instead
 # $name is quoted.
-console-detail-products-sold = the new entry terms of { $name } also apply to the tickets already sold, and their buyers are not notified
+console-detail-products-sold = the new entry terms of { $name } also apply to the tickets already sold. Buyers are emailed about new times, but not about other terms
 # $name is quoted.
 console-detail-products-twice = a product called { $name } exists already. Choose another name
 console-detail-products-unknown = the product does not exist, or is listed twice. Load the products again
@@ -471,7 +471,7 @@ console-detail-revision-capacity = a capacity must be from 1 to 10,000,000. To s
 console-detail-revision-conflicts = the change would take away sold or held places. Keep those places, exchange or refund the orders, or wait until the holds end. Orders and holds ({ $count }): { $orders }
 console-detail-revision-empty = an event must keep at least one place. To stop selling, close the sale or cancel the event
 console-detail-revision-hall = this date has moved to the hall { $hall }, but the plan is that of { $other }. Use a plan with the name of its hall, or move it again
-console-detail-revision-labels = tickets that were already printed or emailed for relabelled seats stay valid, but show the old labels. Resend them
+console-detail-revision-labels = tickets that were already printed or emailed for relabelled seats stay valid, but show the old labels. Their buyers get them again by email
 console-detail-revision-legs = { $section } must have the same seats as the other legs of its vehicle. Change the vehicle on the Products page
 console-detail-revision-outdated = the seating plan has just been changed. Reload the page and try again
 console-detail-revision-overfull = { $section } has { $taken } sold or held places, so its capacity cannot be lower. Choose a higher capacity, or refund orders first: { $orders }
