@@ -9,6 +9,7 @@ use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::client::until;
+use super::donations::add_fund;
 use super::gift_cards::add_seller;
 use super::matrix::fixture::{TestNode, best_hold, id, id_text};
 use super::members::{TERMS, add_undated, join};
@@ -200,6 +201,20 @@ fn check_card(node: &TestNode, event_id: u64, has_period: bool) {
     assert!(!calendar.text().contains("DTSTART"), "{}", calendar.text());
 }
 
+/// Checks that no surface takes a donation for a ticket or an appointment.
+fn check_donation(node: &TestNode, event_id: u64) {
+    let path = format!("/v1/events/{event_id}");
+    let lines = json!({ "lines": [{ "section": 0, "quantity": 1, "amount": 500 }] });
+    let hold = node.post(&format!("{path}/counter/holds"), &lines.to_string());
+    let sale = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
+    let sold = node.post(&format!("{path}/counter/orders"), &sale.to_string());
+    let order = format!("{path}/orders/{}", sold["order_id"].as_str().unwrap());
+    assert_eq!(node.get(&format!("{order}/tickets"))["tickets"], json!([]));
+    assert!(node.get(&format!("{order}/receipt"))["lines"][0]["starts_at"].is_null());
+    let calendar = node.call("GET", &format!("{}?attachment=event.ics", newest_email(node, event_id, 1)), "");
+    assert!(!calendar.text().contains("DTSTART"), "{}", calendar.text());
+}
+
 /// Waits for an event's `count`th email, and returns the path of its preview.
 fn newest_email(node: &TestNode, event_id: u64, count: usize) -> String {
     let path = format!("/v1/events/{event_id}/emails");
@@ -279,11 +294,11 @@ fn check_changes(node: &TestNode, row: &Row, night: Night, name: &str) {
 fn check_night(night: Night) {
     let (node, days) = (&TestNode::start(), night.days);
     let from = |id: u16, clock: Clock| (json!({ "id": id, "from": clock.text(days) }), clock);
-    for kind in listed!(ProductKind: Seats Admission TimedEntry Pass AddOn Tables Trip Membership GiftCard) {
+    for kind in listed!(ProductKind: Seats Admission TimedEntry Pass AddOn Tables Trip Membership GiftCard Donation) {
         let name = &format!("{kind:?}");
         let row = match kind {
             ProductKind::Seats => seated(node, name, night, "[returns]"),
-            ProductKind::Tables => seated(node, name, night, "tables = 'Stalls'"),
+            ProductKind::Tables => seated(node, name, night, "tables = ['Stalls']"),
             ProductKind::Admission => festival(node, name, days, &[1], Clock(1, "10:00"), from(1, Clock(1, "11:00"))),
             ProductKind::AddOn => festival(node, name, days, &[1, 3], Clock(1, "14:00"), from(3, Clock(1, "15:00"))),
             // A pass starts with the event, and its entry follows that of its days.
@@ -299,6 +314,10 @@ fn check_night(night: Night) {
             }
             ProductKind::GiftCard => {
                 check_card(node, add_seller(node), false);
+                continue;
+            }
+            ProductKind::Donation => {
+                check_donation(node, add_fund(node));
                 continue;
             }
         };
