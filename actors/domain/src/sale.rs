@@ -135,6 +135,9 @@ impl Sale {
             let kept = Arc::make_mut(&mut self.extensions.kept_numbers);
             kept.extend(self.ticket_codes.generations());
         }
+        if Feature::ChangedTickets.is_active_at(level) && !self.has(Feature::ChangedTickets) {
+            self.extensions.keeps_calendar_ids = self.orders_placed() > 0;
+        }
         let had_keyed_numbers = self.ticket_book().has_keyed_numbers();
         self.level = self.level.max(level);
         if self.ticket_book().has_keyed_numbers() && !had_keyed_numbers {

@@ -29,6 +29,7 @@ impl Sale {
         self.ticket_codes.clear();
         self.extensions.kept_numbers = Default::default();
         self.extensions.public_numbers = Default::default();
+        self.extensions.keeps_calendar_ids = false;
         self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
         self.extensions.invoices = Default::default();

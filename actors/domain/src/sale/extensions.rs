@@ -63,6 +63,8 @@ pub struct Extensions {
     pub clock_offsets: Arc<crate::event::clock_offsets::ClockOffsets>,
     /// See `Sale::description_revision`.
     pub description_revision: u32,
+    /// Whether the event had orders before `Feature::ChangedTickets`. See `Times::has_id_by_end`.
+    pub keeps_calendar_ids: bool,
 }
 
 // The fields have no tags, so their order is part of the format. A new field needs the brackets of `stored!`.
@@ -91,7 +93,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision, 109 saved_passes]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision, 100 keeps_calendar_ids, 109 saved_passes]
     references
     sellers
     referrals

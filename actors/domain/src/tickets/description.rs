@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
 use onsale_core::inventory::{StopTime, Trip};
 use onsale_core::product::{Product, ProductKind, validity_of};
 use onsale_core::ticket::Ticket;
@@ -36,6 +37,9 @@ pub struct Times {
     pub periods: BTreeSet<(u64, u64)>,
     /// Whether it has no date of its own, and goes with the other tickets.
     pub is_undated: bool,
+    /// Whether an end of its own gives it a calendar entry apart from the event's. False if the event sold tickets
+    /// before release 0.5, because their buyers have saved entries under the event's ID.
+    pub has_id_by_end: bool,
 }
 
 impl Times {
@@ -47,6 +51,7 @@ impl Times {
             arrival: trip.and_then(|trip| calendar.stop_time(trip.to)),
             periods: product.periods,
             is_undated: false,
+            has_id_by_end: false,
         }
     }
 
@@ -92,7 +97,8 @@ impl Sale {
 
     fn description_of(&self, section: u16, trip: Option<Trip>, product: Product<'_>) -> Description {
         let (kind, is_undated) = (product.kind, self.is_undated(&product));
-        let times = Times { is_undated, ..Times::new(self.calendar(), section, trip, product) };
+        let has_id_by_end = self.has(Feature::ChangedTickets) && !self.extensions.keeps_calendar_ids;
+        let times = Times { is_undated, has_id_by_end, ..Times::new(self.calendar(), section, trip, product) };
         Description { kind, section, times, holder: None }
     }
 }

@@ -24,6 +24,8 @@ pub struct TicketTimes {
     pub is_timed: bool,
     pub last_entry_ms: u64,
     pub arrives_ms: u64,
+    /// Whether an end of its own gives it a calendar ID of its own. Up to release 0.4, only a start did.
+    pub has_id_by_end: bool,
 }
 
 impl Visit {
@@ -46,22 +48,24 @@ impl Visit {
             ends.into_iter().filter(|end| *end > starts_ms).min().unwrap_or(0)
         };
         // The first day of a festival starts with the event, but must not replace a pass in its holder's calendar.
-        let has_own_end = ends_ms != 0 && ends_ms != self.ends_ms;
+        let has_own_end = ticket.has_id_by_end && ends_ms != 0 && ends_ms != self.ends_ms;
         Visit { starts_ms, ends_ms, section: (has_own_start || has_own_end).then_some(ticket.section) }
     }
 
     /// Returns a visit for each distinct start, in order. Without tickets, that is the event's start, if it has one.
     pub fn of_tickets(self, tickets: &[TicketTimes]) -> Vec<Visit> {
         let mut visits = BTreeMap::new();
+        let has_id_by_end = tickets.iter().any(|ticket| ticket.has_id_by_end);
         let own = tickets.iter().map(|ticket| self.of_ticket(*ticket));
         for visit in own.chain(tickets.is_empty().then_some(self)) {
             let merged = visits.entry(visit.starts_ms).or_insert(visit);
-            if visit.ends_ms > merged.ends_ms {
-                *merged = visit;
-            } else if visit.ends_ms == merged.ends_ms {
+            if !has_id_by_end || visit.ends_ms == merged.ends_ms {
                 // Calendar entries that were already sent depend on this choice: the event, or else the last section.
                 merged.section = merged.section.zip(visit.section).map(|(a, b)| a.max(b));
+            } else if visit.ends_ms > merged.ends_ms {
+                merged.section = visit.section;
             }
+            merged.ends_ms = merged.ends_ms.max(visit.ends_ms);
         }
         visits.remove(&0);
         visits.into_values().collect()
@@ -108,8 +112,14 @@ mod tests {
 
     #[test]
     fn first_day_and_pass_have_their_own_calendar_entries() {
-        let (day, pass) = (ticket(0, 0, 26), ticket(3, 0, 74));
-        for (event_end, expected) in [(72, ["x-1-1", "x-0-1", "x-0-1"]), (0, ["x-0-1", "x-4-1", "x-4-1"])] {
+        for (event_end, has_id_by_end, expected) in [
+            (72, true, ["x-1-1", "x-0-1", "x-0-1"]),
+            (0, true, ["x-0-1", "x-4-1", "x-4-1"]),
+            // Buyers have saved these IDs from release 0.4.
+            (72, false, ["x-0-1"; 3]),
+            (0, false, ["x-0-1"; 3]),
+        ] {
+            let [day, pass] = [ticket(0, 0, 26), ticket(3, 0, 74)].map(|it| TicketTimes { has_id_by_end, ..it });
             let event = Visit::of_event(12 * HOUR_MS, event_end * HOUR_MS);
             let id = |tickets: &[TicketTimes]| crate::calendar::entries("x", &event.of_tickets(tickets)).remove(0).0;
             assert_eq!([id(&[day]), id(&[pass]), id(&[day, pass])], expected);

@@ -85,6 +85,7 @@ impl OrderTickets {
                     departure: times.departure.map(stop_time_message),
                     arrival: times.arrival.map(stop_time_message),
                     revision: sale.description_revision(),
+                    has_calendar_id_by_end: times.has_id_by_end,
                     section: section.into(),
                     is_at_table: sale.inventory().tables.contains(&section),
                     is_undated: times.is_undated,

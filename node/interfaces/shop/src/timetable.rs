@@ -90,6 +90,7 @@ pub(crate) fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
             is_timed: timed_ms > 0,
             last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
             arrives_ms: ticket.arrival.as_ref().map_or(0, |stop| stop.at_ms),
+            has_id_by_end: ticket.has_calendar_id_by_end,
         }
     }))
 }

@@ -11,5 +11,6 @@ pub fn ticket_times(Description { section, times, .. }: &Description) -> TicketT
         is_timed: times.is_timed(),
         last_entry_ms: times.validity().1,
         arrives_ms: times.arrival.as_ref().map_or(0, |stop| stop.at_ms),
+        has_id_by_end: times.has_id_by_end,
     }
 }

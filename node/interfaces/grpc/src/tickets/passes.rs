@@ -304,6 +304,7 @@ fn pass_content(event: &Performance, ticket: Ticket, style: &Style, language: &s
         is_timed: ticket.slot_starts_ms.max(ticket.departs_ms) > 0,
         last_entry_ms: ticket.entry.map_or(0, |entry| entry.until_ms),
         arrives_ms: ticket.arrival.as_ref().map_or(0, |stop| stop.at_ms),
+        has_id_by_end: ticket.has_calendar_id_by_end,
     };
     let visit = event.visit().of_ticket(times);
     let rotating = ticket.rotating.ok_or_else(status::ticket_on_offer)?;

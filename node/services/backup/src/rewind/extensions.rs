@@ -78,6 +78,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         clock_offsets: _,
         // Kept, because calendars ignore an entry with a lower sequence number than they have seen.
         description_revision,
+        // Only an upgrade sets it.
+        keeps_calendar_ids: _,
     } = base;
     *description_revision = last.description_revision.max(*description_revision);
     let has_override = last.holders.records.iter().skip(holders.records.len()).any(|it| it.is_override);
@@ -248,6 +250,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         clock_offsets: last.clock_offsets,
         donations: last.donations,
         description_revision: last.description_revision,
+        keeps_calendar_ids: last.keeps_calendar_ids,
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
@@ -291,6 +294,8 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         gift_cards: _,
         // `rewind` has kept it.
         description_revision: _,
+        // It describes the whole event.
+        keeps_calendar_ids: _,
         // Only events are reinstated.
         organiser: _,
         // The current settings are kept, and the resolver counts the uses of shared codes again.

@@ -200,6 +200,7 @@ pub struct Terms {
     pub is_undated: bool,
     pub last_entry_ms: u64,
     pub arrival: Option<StopTime>,
+    pub has_id_by_end: bool,
 }
 
 impl TicketFacts {
@@ -211,6 +212,7 @@ impl TicketFacts {
             is_timed: self.terms.is_timed,
             last_entry_ms: self.terms.last_entry_ms,
             arrives_ms: self.terms.arrival.as_ref().map_or(0, |stop| stop.at_ms),
+            has_id_by_end: self.terms.has_id_by_end,
         })
     }
 
@@ -529,6 +531,7 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
                 own_start_ms: times.starts_ms.filter(|_| product != ProductKind::Membership),
                 entry_ms: times.periods,
                 arrival: times.arrival,
+                has_id_by_end: times.has_id_by_end,
                 refunds,
                 refunds_fees,
             })
