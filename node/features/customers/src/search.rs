@@ -31,6 +31,8 @@ const PROBED_AT_ONCE: usize = 64;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(8);
 /// The contacts of an address from which a row takes its details.
 const SUMMARY_CONTACTS: u32 = 2;
+/// Used instead while an event cannot be read, because it may have the newest ones.
+const OUTAGE_CONTACTS: u32 = 50;
 
 pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
     routes.add(CustomerAdmin::search_customers);
@@ -104,6 +106,12 @@ impl CustomerAdmin {
         let mut rows = Vec::new();
         for (name, customers) in page {
             let (mut contacts, read) = client.contacts(name, &customers, viewer).await;
+            if read.is_err() && viewer.is_none() {
+                let keys = customers.iter().flat_map(|it| &it.addresses).map(|it| it.key).collect();
+                if let Ok(found) = client.find_available(name, Lookup::Keys { keys }, OUTAGE_CONTACTS).await {
+                    (contacts, _) = client.contacts(name, &found.value.1, viewer).await;
+                }
+            }
             is_complete &= read.is_ok();
             is_complete &= self.keep_audited(&mut contacts, DisclosureKind::List).await?.is_ok();
             let marketing = unless_unavailable(self.visible_consents(caller, name, &customers).await)?;
