@@ -16,6 +16,7 @@ pub(crate) mod draw;
 pub(crate) mod fixture;
 pub mod generators;
 mod gift_cards;
+mod goods;
 mod inventory;
 mod invoices;
 mod members;

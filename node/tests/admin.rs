@@ -26,6 +26,7 @@ mod examples;
 mod fair_room;
 mod forwarding;
 mod gift_cards;
+mod goods;
 mod hall_move;
 mod halls;
 mod imports;

@@ -180,6 +180,7 @@ features! {
     5 MembershipReminders "A member gets one email with a link to renew, 30 days before their card ends.";
     5 ChosenAmounts "The buyer of a pay-what-you-want ticket type chooses its price.";
     5 Donations "A sale can take donations, and a contact can carry a tax declaration.";
+    5 Goods "A sale can sell goods, which are collected at the counter.";
     5 BookingDays "A bank transfer that was booked in time buys its seats although it is recorded later.";
     5 RefundPayees "A payment records which order each refund is for, so a lost dispute takes it off that order.";
     5 UnconfirmedRefunds "A refund is paid by hand only once, and only after a final refusal unless that is forced.";

@@ -14,22 +14,23 @@ pub enum SaleKind {
     Membership,
     GiftCards,
     Donations,
+    Goods,
 }
 
-stored!(SaleKind: 1 Event, 2 Membership, 3 GiftCards, 4 Donations);
+stored!(SaleKind: 1 Event, 2 Membership, 3 GiftCards, 4 Donations, 5 Goods);
 
 impl SaleKind {
     pub fn is_event(self) -> bool {
         match self {
             SaleKind::Event => true,
-            SaleKind::Membership | SaleKind::GiftCards | SaleKind::Donations => false,
+            SaleKind::Membership | SaleKind::GiftCards | SaleKind::Donations | SaleKind::Goods => false,
         }
     }
 
     /// Returns whether the basket and the counter offer it beside an event's tickets.
     pub fn is_extra(self) -> bool {
         match self {
-            SaleKind::Donations => true,
+            SaleKind::Donations | SaleKind::Goods => true,
             SaleKind::Event | SaleKind::Membership | SaleKind::GiftCards => false,
         }
     }
@@ -41,6 +42,7 @@ impl SaleKind {
             SaleKind::Membership => ProductKind::Membership,
             SaleKind::GiftCards => ProductKind::GiftCard,
             SaleKind::Donations => ProductKind::Donation,
+            SaleKind::Goods => ProductKind::Goods,
         }
     }
 }
@@ -59,6 +61,7 @@ pub enum ProductKind {
     Membership,
     GiftCard,
     Donation,
+    Goods,
 }
 
 /// Times are Unix milliseconds.

@@ -19,6 +19,7 @@ mod resolve_takeover;
 pub mod series;
 mod set_default_email;
 mod set_donation_terms;
+mod set_goods_terms;
 mod set_policy;
 mod set_policy_with_options;
 mod set_prices;

@@ -1,6 +1,7 @@
 //! The counter: carts, sales, refunds and exchanges by a clerk, the cash sessions of tills, and the leases of counters
 //! that sell offline.
 
+mod collect_goods;
 mod end_lease;
 mod exchange_at_counter;
 mod hold_at_counter;

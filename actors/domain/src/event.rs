@@ -6,6 +6,7 @@ pub mod clock_offsets;
 mod close_sale;
 pub mod directory;
 pub mod donations;
+pub mod goods;
 pub(crate) mod on_sale;
 pub mod online;
 mod open_sale;

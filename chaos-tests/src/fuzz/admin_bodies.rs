@@ -98,6 +98,7 @@ pub const BODIES: &[&str] = &[
     "BindAccounts",
     "CodeQuery",
     "DonationTerms",
+    "GoodsTerms",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -288,6 +289,7 @@ pub fn run(data: &[u8]) {
         81 => check(read::<requests::BindAccounts>(&body), |_| Ok(())),
         82 => check(read::<requests::CodeQuery>(&body), |query| query.rows().map(drop)),
         83 => check(read::<onsale_api::donations::DonationTerms>(&body), |terms| terms.into_stored().map(drop)),
+        84 => check(read::<onsale_api::goods::GoodsTerms>(&body), |terms| terms.into_stored().map(drop)),
         _ => check_text(&body),
     }
 }

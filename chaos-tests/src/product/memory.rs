@@ -72,6 +72,8 @@ fn simulate(seed: u64) -> Result<Report, String> {
                 sim.run_now(super::gift_cards::start_selling);
             } else if seed % 16 == 9 {
                 sim.run_now(super::donations::start_accepting);
+            } else if seed % 32 == 17 {
+                sim.run_now(super::goods::start_selling);
             }
         }
         sim.step()?;

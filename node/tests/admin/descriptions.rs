@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::client::until;
 use super::donations::add_fund;
 use super::gift_cards::add_seller;
+use super::goods::add_stall;
 use super::matrix::fixture::{TestNode, best_hold, id, id_text};
 use super::members::{TERMS, add_undated, join};
 use super::revision::sketch;
@@ -201,10 +202,10 @@ fn check_card(node: &TestNode, event_id: u64, has_period: bool) {
     assert!(!calendar.text().contains("DTSTART"), "{}", calendar.text());
 }
 
-/// Checks that no surface takes a donation for a ticket or an appointment.
-fn check_donation(node: &TestNode, event_id: u64) {
+/// Checks that no surface takes a donation or goods for a ticket or an appointment.
+fn check_extra(node: &TestNode, event_id: u64, line: Value) {
     let path = format!("/v1/events/{event_id}");
-    let lines = json!({ "lines": [{ "section": 0, "quantity": 1, "amount": 500 }] });
+    let lines = json!({ "lines": [line] });
     let hold = node.post(&format!("{path}/counter/holds"), &lines.to_string());
     let sale = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
     let sold = node.post(&format!("{path}/counter/orders"), &sale.to_string());
@@ -294,7 +295,9 @@ fn check_changes(node: &TestNode, row: &Row, night: Night, name: &str) {
 fn check_night(night: Night) {
     let (node, days) = (&TestNode::start(), night.days);
     let from = |id: u16, clock: Clock| (json!({ "id": id, "from": clock.text(days) }), clock);
-    for kind in listed!(ProductKind: Seats Admission TimedEntry Pass AddOn Tables Trip Membership GiftCard Donation) {
+    let kinds =
+        listed!(ProductKind: Seats Admission TimedEntry Pass AddOn Tables Trip Membership GiftCard Donation Goods);
+    for kind in kinds {
         let name = &format!("{kind:?}");
         let row = match kind {
             ProductKind::Seats => seated(node, name, night, "[returns]"),
@@ -317,7 +320,11 @@ fn check_night(night: Night) {
                 continue;
             }
             ProductKind::Donation => {
-                check_donation(node, add_fund(node));
+                check_extra(node, add_fund(node), json!({ "section": 0, "quantity": 1, "amount": 500 }));
+                continue;
+            }
+            ProductKind::Goods => {
+                check_extra(node, add_stall(node), json!({ "section": 0, "quantity": 1 }));
                 continue;
             }
         };

@@ -16,24 +16,24 @@ pub fn buy(node: &TestNode, event_id: u64) -> Bytes {
     node.order(card_hold(event_id))
 }
 
-fn set_profile(node: &TestNode, country: &str, terms: &str) {
+pub fn set_profile(node: &TestNode, country: &str, terms: &str) {
     let profile = json!({ "country": country, "texts": { "en": { "terms": terms } } });
     node.put(&format!("/v1/profile?organiser={OPERA}"), &profile.to_string());
     // An order in the same millisecond as the next change would get that change's terms.
     std::thread::sleep(std::time::Duration::from_millis(5));
 }
 
-fn terms(node: &TestNode, event_id: u64, order_id: &Bytes) -> pb::GetTermsResponse {
+pub fn terms(node: &TestNode, event_id: u64, order_id: &Bytes) -> pb::GetTermsResponse {
     node.shop_rpc("get_terms", pb::GetTermsRequest { event_id, order_id: order_id.clone(), ..Default::default() })
         .unwrap()
 }
 
 /// Returns the response, or the reason of the refusal.
-fn withdraw(node: &TestNode, request: pb::WithdrawOrderRequest) -> Result<pb::WithdrawOrderResponse, String> {
+pub fn withdraw(node: &TestNode, request: pb::WithdrawOrderRequest) -> Result<pb::WithdrawOrderResponse, String> {
     node.shop_rpc("withdraw_order", request).map_err(|status| status.get_details_error_info().unwrap().reason)
 }
 
-fn request(event_id: u64, order_id: &Bytes) -> pb::WithdrawOrderRequest {
+pub fn request(event_id: u64, order_id: &Bytes) -> pb::WithdrawOrderRequest {
     pb::WithdrawOrderRequest { event_id, order_id: order_id.clone(), ..Default::default() }
 }
 

@@ -20,7 +20,7 @@ impl Sale {
         match change {
             MembershipChange::Plan { plan } => {
                 // Tickets that were sold as something else must not become cards.
-                if !plan.is_valid() || !is_plan && self.orders_placed() > 0 || self.donation_terms().is_some() {
+                if !plan.is_valid() || !is_plan && self.orders_placed() > 0 || self.kind().is_extra() {
                     return Err(Rejection::RulesInvalid);
                 }
                 self.memberships_mut().plan = Some(Arc::clone(plan));

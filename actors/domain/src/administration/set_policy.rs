@@ -19,8 +19,8 @@ impl Sale {
     /// Checks everything but whether the inventory fits the venue and its tickets.
     pub(crate) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
         let is_unfit_for_plan = self.membership_plan().is_some() && !suits_plan(policy);
-        let returns_donations = self.donation_terms().is_some() && self.policy() != policy && !suits_plan(policy);
-        if is_unfit_for_plan || returns_donations || !policy.is_sound() || !self.allows_slots_of(policy) {
+        let returns_extras = self.kind().is_extra() && self.policy() != policy && !suits_plan(policy);
+        if is_unfit_for_plan || returns_extras || !policy.is_sound() || !self.allows_slots_of(policy) {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {

@@ -511,6 +511,12 @@ with_organiser_commands! {
     246 SetDonationTerms "set_donation_terms" Operator Neither Repeated Other 5 =>
         { terms: Arc<crate::event::donations::DonationTerms> }
         seasons: Ok(()), apply: sale.set_donation_terms(terms);
+    253 SetGoodsTerms "set_goods_terms" Operator Neither Repeated Other 5 =>
+        { terms: Arc<crate::event::goods::GoodsTerms> }
+        seasons: Ok(()), apply: sale.set_goods_terms(terms);
+    249 CollectGoods "collect_goods" Operator Neither Remembered Other 5 =>
+        { order: OrderId, places: Vec<u16> }
+        seasons: Ok(()), apply: sale.collect_goods(*order, places);
     169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
         { order: OrderId, places: Vec<u16> }
         seasons: sale.commitments().check_unpinned_order(*order), apply: sale.refund_to_gift_card(*order, places, changes);

@@ -47,7 +47,8 @@ impl Sale {
                 | ProductKind::Trip
                 | ProductKind::Membership
                 | ProductKind::GiftCard
-                | ProductKind::Donation => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
+                | ProductKind::Donation
+                | ProductKind::Goods => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
             }
     }
 

@@ -148,6 +148,8 @@ pub enum OutboxTopic {
     ExchangeFailed {
         amount: i64,
     },
+    /// The buyer has withdrawn from the purchase of goods that they had collected. Only email carries this.
+    GoodsWithdrawn,
     /// A day of the buyer's pass is cancelled. Only email carries this.
     PassShortened,
     /// A ticket got its holder's name after the buyer had been sent it. Only email carries this.
@@ -253,7 +255,8 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage },
     90 TicketsChanged, 91 GiftChanged { place }, 92 GroupComplete, 93 ExchangeFailed { amount },
     60 MembershipEnding { place },
-    70 GiftCardSent { place };
+    70 GiftCardSent { place },
+    120 GoodsWithdrawn;
     write
         Self::RenewalInvited => Self::HolderNamed { place: 0xffff },
         Self::PassShortened => Self::HolderNamed { place: 0xfffe },
@@ -290,6 +293,7 @@ impl OutboxTopic {
             GiftPassedOn { .. } | GiftCameBack { .. } | GroupComplete | ExchangeFailed { .. } => false,
             Reminder | RenewalInvited | MembershipEnding { .. } | GiftCardSent { .. } => false,
             Admitted { .. } | AvailableAgain { .. } | ResaleReserved { .. } | WaitlistJoined => false,
+            GoodsWithdrawn => false,
         }
     }
 

@@ -16,6 +16,7 @@ pub enum ContractKind {
     Membership,
     GiftCard,
     Donation,
+    Goods,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,11 +28,12 @@ pub struct Contract {
     pub is_withdrawable: bool,
     /// When the buyer accepted the terms of sale, which can be days before the money arrived.
     pub accepted_at_ms: u64,
-    pub placed_at_ms: u64,
+    /// When the buyer got what they bought, which starts the time to withdraw. `None` while goods await collection.
+    pub received_at_ms: Option<u64>,
 }
 
-stored!(ContractKind: 1 Admission, 2 Membership, 3 GiftCard, 4 Donation);
-stored!(Contract: kind currency is_withdrawable accepted_at_ms placed_at_ms);
+stored!(ContractKind: 1 Admission, 2 Membership, 3 GiftCard, 4 Donation, 5 Goods);
+stored!(Contract: kind currency is_withdrawable accepted_at_ms received_at_ms);
 
 impl Sale {
     pub fn contract_kind(&self) -> ContractKind {
@@ -41,6 +43,8 @@ impl Sale {
             ContractKind::Membership
         } else if self.donation_terms().is_some() {
             ContractKind::Donation
+        } else if self.goods_terms().is_some() {
+            ContractKind::Goods
         } else {
             ContractKind::Admission
         }
@@ -55,7 +59,7 @@ impl Sale {
             currency: self.price_list().map(|(_, it)| it.list.currency.clone()).unwrap_or_default(),
             is_withdrawable: !is_counter && self.has(Feature::Withdrawals),
             accepted_at_ms: now_ms,
-            placed_at_ms: now_ms,
+            received_at_ms: self.goods_terms().is_none().then_some(now_ms),
         }
     }
 
@@ -68,6 +72,11 @@ impl Sale {
         // Only exchanges and resales set `chosen_at_ms`, and they start no new period.
         let is_first = self.after_sale_record(order).is_none_or(|it| it.chosen_at_ms.is_none());
         contract.is_withdrawable &= is_first && !self.is_sold_in_house(order, record.partner);
+        if let Some(collection) = self.collection(order) {
+            // The last item counts. An order that has no items left counts from its date.
+            let mut times = collection.items.iter().map(|it| it.collected_at_ms);
+            contract.received_at_ms = times.try_fold(record.placed_at_ms, |last_ms, at_ms| Some(last_ms.max(at_ms?)));
+        }
         Some(contract)
     }
 }

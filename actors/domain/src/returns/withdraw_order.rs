@@ -2,6 +2,10 @@
 //! whatever the policy says. The proposer has decided that the right exists, and until when.
 //!
 //! A gift card loses what is left on it. The order keeps the money for what the card has bought.
+//!
+//! If the buyer has collected goods, only the statement is recorded. Staff refund the order when the goods come back.
+
+use std::sync::Arc;
 
 use onsale_core::change::Change;
 use onsale_core::ids::{OrderId, PartnerId};
@@ -13,6 +17,7 @@ use super::removal::Removal;
 use crate::command::service::{CommandResult, success};
 use crate::event::queries::EventQuery;
 use crate::money::gift_cards::EntryId;
+use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
 
@@ -26,7 +31,7 @@ pub struct QuoteWithdrawal {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WithdrawalQuote {
     pub contract: Contract,
-    /// Set if the buyer has withdrawn already. `refund` is then what they got.
+    /// Set if the buyer has withdrawn already. `refund` is then what they got, or will get for their goods.
     pub withdrawn_at_ms: Option<u64>,
     pub refund: i64,
     /// The part of the price that pays for what was spent from gift cards.
@@ -58,7 +63,7 @@ impl EventQuery for QuoteWithdrawal {
         let Withdrawal { removal, cards, .. } = sale.plan_withdrawal(self.order, &self.balances)?;
         Ok(WithdrawalQuote {
             contract,
-            withdrawn_at_ms: None,
+            withdrawn_at_ms: sale.extensions.goods_withdrawals.get(&self.order).copied(),
             refund: removal.refund(),
             kept: removal.retained(),
             cards,
@@ -77,7 +82,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> CommandResult {
         self.check_withdrawable(order, partner)?;
-        if self.order_book().withdrawal(order).is_some() {
+        if self.order_book().withdrawal(order).is_some() || self.extensions.goods_withdrawals.contains_key(&order) {
             return success();
         }
         if self.now_ms > until_ms {
@@ -86,6 +91,12 @@ impl Sale {
         let Withdrawal { removal, limits, .. } = self.plan_withdrawal(order, balances)?;
         if removal.refund() < refund_least {
             return Err(Rejection::RefundTooSmall { refund: removal.refund().unsigned_abs() });
+        }
+        if self.collection(order).is_some_and(|it| it.is_begun()) {
+            self.checks_passed = true;
+            Arc::make_mut(&mut self.extensions.goods_withdrawals).insert(order, self.now_ms);
+            self.notify(order, OutboxTopic::GoodsWithdrawn);
+            return success();
         }
         // The organiser refuses if a card has less than `balances` says. Posting the refund takes the reserved money.
         self.reserve_card_debits(&limits)?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::ids::OrderId;
 use onsale_core::stored;
 use onsale_core::ticket::TicketNumber;
 
@@ -42,6 +43,10 @@ pub struct Extensions {
     pub gift_cards: Option<Arc<crate::money::gift_cards::GiftCards>>,
     /// Set if the sale takes donations.
     pub donations: Option<Arc<crate::event::donations::DonationTerms>>,
+    /// Set if the sale sells goods.
+    pub goods: Option<Arc<crate::event::goods::GoodsTerms>>,
+    /// When each buyer withdrew who had collected goods by then. Their refund waits until they bring them back.
+    pub goods_withdrawals: Arc<BTreeMap<OrderId, u64>>,
     pub season_cards: Arc<crate::packages::seasons::card::SeasonCards>,
     /// `None` until a buyer saves a wallet pass.
     pub saved_passes: Option<Arc<crate::orders::saved_passes::SavedPasses>>,
@@ -93,7 +98,8 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations, 99 description_revision, 100 keeps_calendar_ids, 109 saved_passes]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns, 13 online, 89 donations,
+        99 description_revision, 100 keeps_calendar_ids, 109 saved_passes, 120 goods, 121 goods_withdrawals]
     references
     sellers
     referrals

@@ -23,6 +23,8 @@ impl Sale {
             SaleKind::Membership
         } else if self.donation_terms().is_some() {
             SaleKind::Donations
+        } else if self.goods_terms().is_some() {
+            SaleKind::Goods
         } else {
             SaleKind::Event
         }

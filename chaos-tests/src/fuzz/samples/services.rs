@@ -118,6 +118,8 @@ pub(super) fn all() -> Vec<Service> {
         SavePass { pass: SAVED_PASS, push_token: text("0a"), language: text("de") },
         RecordPassUpdates { updated: vec![(SAVED_PASS, 3)], gone: Vec::new() },
         ForgetPass { pass: SAVED_PASS },
+        SetGoodsTerms { terms: std::sync::Arc::new(onsale_domain::event::goods::GoodsTerms { instructions: text("a"), articles: Vec::new() }) },
+        CollectGoods { order, places: vec![2] },
         LeaseSeats { order: lease, seats: vec![SeatRun { section: 1, count: 4, first: 0 }], until_ms: 9 },
         ReportLease { order: lease, sold: vec![1, 2], is_last: false },
         EndLease { order: lease, unreported: 2 },

@@ -127,7 +127,11 @@ fn wait(d: &Draw<'_>) -> Option<()> {
 fn scan(d: &Draw<'_>) -> Option<()> {
     let ticket = d.ticket()?;
     let scan = Scan { id: d.id() as u64, at_ms: d.now_ms, gate: "north".into(), ..Scan::default() };
-    d.send(Service::RecordScan { ticket: ticket.number, generation: ticket.generation, scan })?;
+    if d.sale.goods_terms().is_some() {
+        d.send(Service::CollectGoods { order: ticket.order, places: vec![ticket.number.place] })?;
+    } else {
+        d.send(Service::RecordScan { ticket: ticket.number, generation: ticket.generation, scan })?;
+    }
     match d.below(3) {
         0 => d.send(Service::UndoScan { ticket: ticket.number, scan: None }),
         1 => d.send(Service::CheckOut { tickets: vec![ticket.number] }),

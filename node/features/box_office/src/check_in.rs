@@ -307,6 +307,9 @@ impl BoxOfficeAdmin {
         if is_plan.await? {
             return Err(Problem::bad_request(message!("members.online")).into());
         }
+        if self.node.read(replica, |sale, _| sale.goods_terms().is_some()).await? {
+            return Err(Problem::bad_request("goods admit nobody. Record their collection at the counter").into());
+        }
         let (keys, made_at_ms) = (venue.codes.to_bundle(), self.node.now_ms());
         let head = self.node.read(replica, move |sale, _| Kit {
             made_at_ms,
@@ -390,8 +393,8 @@ fn check_claim(sale: &Sale, claim: &Claim, names: &[Tag], map: &SeatMap, passage
     if sale.after_sale_header().status == EventStatus::Cancelled {
         return Verdict::event_cancelled();
     }
-    // Cards have their own periods, which `redeem_card` checks.
-    if sale.membership_plan().is_some() {
+    // Cards have their own periods, which `redeem_card` checks. Donations and goods admit nobody.
+    if sale.membership_plan().is_some() || sale.kind().is_extra() {
         return Verdict::refusal(Reason::Invalid, message!("gate.unknown"));
     }
     let ticket_of_medium =

@@ -10,6 +10,7 @@ pub mod counter;
 mod door_list;
 mod door_search;
 mod exchanges;
+mod goods;
 mod holders;
 mod leases;
 mod open_orders;
@@ -74,6 +75,7 @@ pub fn routes(routes: &mut Routes<'_, BoxOfficeAdmin>) {
     door_list::routes(routes);
     door_search::routes(routes);
     exchanges::routes(routes);
+    goods::routes(routes);
     holders::routes(routes);
     leases::routes(routes);
     open_orders::routes(routes);

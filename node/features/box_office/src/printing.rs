@@ -5,6 +5,7 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::Answer;
 use onsale_api::donations::DonationTerms;
+use onsale_api::goods::GoodsTerms;
 use onsale_api::operation::TicketIndex;
 use onsale_api::operations::box_office::counter::{GetTariff, NameHolder, PrintTickets, ReissueTicket};
 use onsale_api::prices::price_message;
@@ -53,8 +54,14 @@ impl BoxOfficeAdmin {
     async fn get_tariff(&self, call: &Call, GetTariff { event_id }: GetTariff) -> Answer<Tariff> {
         // An agent sells only the events that it was given.
         let extras = if self.node.agent_of(&call.caller).is_some() { Vec::new() } else { self.extras(event_id)? };
-        let read = |sale: &Sale, _| (sale.price_list(), sale.donation_terms().map(DonationTerms::from));
-        let (prices, donation) = self.node.read(&self.node.replica(event_id)?, read).await?;
+        let read = |sale: &Sale, _| {
+            (
+                sale.price_list(),
+                sale.donation_terms().map(DonationTerms::from),
+                sale.goods_terms().map(GoodsTerms::from),
+            )
+        };
+        let (prices, donation, goods) = self.node.read(&self.node.replica(event_id)?, read).await?;
         let Some((_, prices)) = prices else {
             return Ok(Tariff {
                 currency: String::new(),
@@ -62,6 +69,7 @@ impl BoxOfficeAdmin {
                 types: Vec::new(),
                 prices: Vec::new(),
                 donation,
+                goods,
                 extras,
             });
         };
@@ -78,6 +86,7 @@ impl BoxOfficeAdmin {
             types: types.collect(),
             prices: list.prices.clone(),
             donation,
+            goods,
             extras,
         })
     }
@@ -157,9 +166,9 @@ impl BoxOfficeAdmin {
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.node.leading_replica(event_id)?, key).await?;
         let shows_gift_cards = self.shows_gift_cards(&stored);
-        let is_donation = self.node.query(event_id, |sale, _| sale.donation_terms().is_some()).await?;
+        let has_tickets = self.node.query(event_id, |sale, _| !sale.kind().is_extra()).await?;
         let print = move || {
-            let tickets = stored.tickets.iter().filter(|_| !is_donation).map(|item| {
+            let tickets = stored.tickets.iter().filter(|_| has_tickets).map(|item| {
                 let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
                 let is_printable = item.is_printable() && item.gift_card_code.is_none();
                 let code = gift_card.clone().or_else(|| is_printable.then(|| item.code(&venue.key)));

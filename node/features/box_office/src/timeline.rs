@@ -147,7 +147,15 @@ fn stored_steps(sale: &Sale, event_id: SaleId, order: OrderId, number: u32) -> O
     for place in (0..=u16::MAX).take(sale.issued_ticket_count(order) as usize) {
         let record = sale.ticket_record(TicketNumber { order: number, place });
         let scans = record.into_iter().flat_map(|it| it.scans.iter().rev());
-        let kind = |is_exit| if is_exit { Kind::Left } else { Kind::Entered };
+        let kind = |is_exit| {
+            if is_exit {
+                Kind::Left
+            } else if sale.goods_terms().is_some() {
+                Kind::Collected
+            } else {
+                Kind::Entered
+            }
+        };
         steps.extend(scans.take(SCANS_MAX).map(|scan| Step {
             ticket: ticket_number(number, Some(place)),
             detail: scan.gate.clone(),

@@ -9,6 +9,7 @@ mod donation_sales;
 mod forecast;
 mod funding;
 mod gift_card_sales;
+mod goods_sales;
 mod hall_move;
 mod halls;
 mod imports;
@@ -134,6 +135,7 @@ pub fn routes(routes: &mut Routes<'_, EventAdmin>) {
     forecast::routes(routes);
     donation_sales::routes(routes);
     gift_card_sales::routes(routes);
+    goods_sales::routes(routes);
     hall_move::routes(routes);
     halls::routes(routes);
     imports::routes(routes);

@@ -159,7 +159,8 @@ fn describe_products(sale: &Sale, offers: &mut [pb::SectionOffer]) {
             | ProductKind::TimedEntry
             | ProductKind::Membership
             | ProductKind::GiftCard
-            | ProductKind::Donation => SectionKind::Single,
+            | ProductKind::Donation
+            | ProductKind::Goods => SectionKind::Single,
         });
         offer.product_id = offer.section;
         if product.kind == ProductKind::Trip {

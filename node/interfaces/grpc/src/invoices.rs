@@ -167,6 +167,7 @@ fn invoice_line(line: &InvoiceLine, list: Option<&List>, document: Option<&Docum
         SoldKind::Ticket => "ticket",
         SoldKind::Membership => "membership",
         SoldKind::GiftCard => "gift_card",
+        SoldKind::Goods => "goods",
     });
     Some(pb::InvoiceLine {
         product: product.into(),

@@ -21,6 +21,7 @@ mod error_details;
 mod feature_flags;
 mod feed_position;
 mod gift_cards;
+mod goods;
 mod guard;
 mod handlers;
 mod inventory;

@@ -166,6 +166,7 @@ fn limits_and_terms(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOff
         membership: crate::members::terms(sale, now_ms),
         sells_gift_cards: sale.sells_gift_cards(),
         donation: donation_terms(sale),
+        goods: crate::goods::terms(sale),
         questions: crate::answers::question_messages(sale),
         contact_use: data_use(&privacy.contact),
         holder_use: data_use(&privacy.admission),

@@ -161,6 +161,7 @@ impl EncryptedDetails {
         let cards = sale.gift_card_amounts(id);
         let details = pb::GetOrderDetailsResponse {
             paid_by_gift_cards: cards.paid,
+            collection: crate::goods::collection(sale, id),
             refunded_to_gift_cards: cards.refunded,
             order: Some(orders::order_message(order, Vec::new(), orders::extras(sale, id))),
             payment: sale.payment(id).and_then(|_| onsale_actors::codec::payment::status(sale, id, partner).ok()),

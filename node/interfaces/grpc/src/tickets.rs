@@ -64,8 +64,8 @@ impl OrderTickets {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let mut tickets = sale.tickets(id)?;
-        if sale.donation_terms().is_some() {
-            // A donation admits nobody, so it has no code and no pass.
+        if sale.kind().is_extra() {
+            // Donations and goods admit nobody, so they have no code and no pass.
             tickets.clear();
         }
         let holder = |it: &onsale_core::ticket::Ticket| Some((it.number, sale.holder(it.number)?.clone()));

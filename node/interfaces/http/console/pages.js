@@ -25,6 +25,7 @@ export const PAGES = [
   { part: "bank", name: "bank", right: "money:read", icon: "sheet" },
   { part: "gift-cards", name: "gift-cards", right: "orders:read", icon: "tag" },
   { part: "donations", name: "donations", right: "orders:read", icon: "hand" },
+  { part: "goods", name: "goods", right: "orders:read", icon: "shop" },
   { part: "till", name: "till", right: "orders:read", icon: "money" },
   { part: "accounting", name: "accounting", right: "money:read", icon: "chart", key: "b" },
   { part: "statement", name: "statement", right: "orders:read", under: "accounting" },

@@ -14,6 +14,7 @@ const SALE_KINDS = {
   membership: { home: ["members", "#/members"], tabs: [...COMMON, "gate", "promotion", "messages", "imports"] },
   gift_cards: { home: ["gift-cards", "#/gift-cards"], tabs: COMMON },
   donations: { home: ["donations", "#/donations"], tabs: COMMON },
+  goods: { home: ["goods", "#/goods"], tabs: [...COMMON, "promotion"] },
 };
 
 /** @typedef {{sale_kind?: Api["SaleKind"]}} Sale */

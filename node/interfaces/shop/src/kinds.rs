@@ -136,6 +136,7 @@ async fn page(cx: Context) -> Reply {
         @if has_code && problem.is_none() { (ui::notice(Tone::Success, cx.t("kinds.code_accepted"))) }
         @if picker.code_kind == visit::CodeKind::Payment { (ui::notice(Tone::Success, cx.t("gift_card.accepted"))) }
         @if picker.code_kind == visit::CodeKind::Referral { (ui::notice(Tone::Info, cx.tf("referral.noted", &[("code", &cx.value("code"))]))) }
+        @if let Some(terms) = &picker.sale.offer.goods { p { (cx.name(&picker.sale.event, &terms.instructions)) } }
         (group)
         @if cx.value("group").is_empty() { (links) }
         (chooser)
@@ -147,6 +148,8 @@ async fn page(cx: Context) -> Reply {
     let is_sold_out = picker.is_open && picker.sale.offer.tickets == 0 && inventory.stops.is_empty();
     let title = if is_sold_out && products.iter().map(|product| product.left).max() == Some(0) {
         "seats.none_left"
+    } else if picker.sale.offer.goods.is_some() {
+        "goods.choose"
     } else if picker.sale.offer.sells_gift_cards {
         "gift_card.choose"
     } else if picker.sale.offer.membership.is_some() {
@@ -190,7 +193,10 @@ fn form(picker: &PickerRequest, products: &[Product], problem: Option<&Problem>)
 async fn links(picker: &PickerRequest, inventory: &api::GetInventoryResponse) -> Markup {
     let (cx, offer) = (&picker.cx, &picker.sale.offer);
     let has_resale = crate::offer::has_resale_offers(cx, picker.event_id(), TtlSecs(5)).await;
-    let can_wait = offer.tickets == 0 && offer.next_batch_ms == 0 && picker.sale.event.waiting_room.is_none();
+    let can_wait = offer.goods.is_none()
+        && offer.tickets == 0
+        && offer.next_batch_ms == 0
+        && picker.sale.event.waiting_room.is_none();
     let has_map = has_map(offer, inventory) && offer.tickets > 0;
     html! {
         @if can_wait || has_map || has_resale {

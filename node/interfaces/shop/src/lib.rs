@@ -32,6 +32,7 @@ mod error_page;
 mod form;
 mod format;
 mod gift_cards;
+mod goods;
 mod health;
 mod kinds;
 mod language;

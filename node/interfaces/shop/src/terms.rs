@@ -80,10 +80,24 @@ pub(crate) fn for_gift_card(cx: &Context, terms: &Fetched, zone: &str) -> Markup
     }
 }
 
+/// Renders the terms of goods, which have no refund tiers and cannot be exchanged or passed on.
+pub(crate) fn for_goods(cx: &Context, terms: &Fetched, zone: &str) -> Markup {
+    html! {
+        p { (cx.t("goods.terms")) }
+        @match terms {
+            Ok(terms) => {
+                @if let Some(notice) = withdrawal_notice(cx, terms, zone) { p { (notice) " " (cx.t("goods.bring_back")) } }
+            }
+            Err(refusal) => { @if refusal.is_unavailable() { p { (cx.t("terms.unavailable")) } } }
+        }
+    }
+}
+
 fn withdrawal_notice(cx: &Context, terms: &api::GetTermsResponse, zone: &str) -> Option<String> {
     let period = match (terms.withdraw_until_ms, terms.withdrawal_days) {
         (Some(until_ms), _) => cx.tf_time("withdrawal.until", until_ms, zone),
         (None, 0) => return None,
+        (None, days) if terms.withdrawal_awaits_collection => cx.tf("goods.withdrawal", &[("days", &days)]),
         (None, days) => cx.tf("withdrawal.right", &[("days", &days)]),
     };
     Some(format!("{period} {}", cx.t("withdrawal.how")))

@@ -20,6 +20,7 @@ pub mod feature_flags;
 pub mod former_routes;
 pub mod gap;
 pub mod gift_cards;
+pub mod goods;
 pub mod hall_move;
 pub mod halls;
 pub mod imports;

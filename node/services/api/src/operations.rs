@@ -37,7 +37,7 @@ modules! {
     "Prices": events::prices, events::terms, events::products, events::promo_codes;
     "Forecasts": events::forecast;
     "Counter": box_office::counter, events::box_office, events::slots, money::till, money::refunds,
-        box_office::exchanges, box_office::seasons;
+        box_office::exchanges, box_office::seasons, events::goods, box_office::goods;
     "Orders": box_office::search, box_office::orders, box_office::answers, box_office::badges, platform::reinstate;
     "After the purchase": events::after_sale, box_office::after_sale, money::after_sale, messages::undelivered,
         box_office::leases, messages::emails;

@@ -100,6 +100,7 @@ pub enum Kind {
     Membership,
     GiftCard,
     Donation,
+    Goods,
 }
 
 /// How often a ticket admits. `in_and_out` needs an exit scan before each re-entry, and `custom` is any other limit.
@@ -139,6 +140,7 @@ impl From<ProductKind> for Kind {
             ProductKind::Membership => Kind::Membership,
             ProductKind::GiftCard => Kind::GiftCard,
             ProductKind::Donation => Kind::Donation,
+            ProductKind::Goods => Kind::Goods,
         }
     }
 }

@@ -19,6 +19,7 @@ pub enum SaleKindName {
     Membership,
     GiftCards,
     Donations,
+    Goods,
 }
 
 impl From<SaleKind> for SaleKindName {
@@ -28,6 +29,7 @@ impl From<SaleKind> for SaleKindName {
             SaleKind::Membership => SaleKindName::Membership,
             SaleKind::GiftCards => SaleKindName::GiftCards,
             SaleKind::Donations => SaleKindName::Donations,
+            SaleKind::Goods => SaleKindName::Goods,
         }
     }
 }
@@ -39,6 +41,7 @@ impl From<SaleKindName> for SaleKind {
             SaleKindName::Membership => SaleKind::Membership,
             SaleKindName::GiftCards => SaleKind::GiftCards,
             SaleKindName::Donations => SaleKind::Donations,
+            SaleKindName::Goods => SaleKind::Goods,
         }
     }
 }
@@ -50,6 +53,7 @@ pub fn listed(entry: &SaleEntry) -> SaleKind {
         log::SaleKind::Membership => SaleKind::Membership,
         log::SaleKind::GiftCards => SaleKind::GiftCards,
         log::SaleKind::Donations => SaleKind::Donations,
+        log::SaleKind::Goods => SaleKind::Goods,
     }
 }
 
@@ -70,6 +74,7 @@ pub fn to_log(kind: SaleKind) -> log::SaleKind {
         SaleKind::Membership => log::SaleKind::Membership,
         SaleKind::GiftCards => log::SaleKind::GiftCards,
         SaleKind::Donations => log::SaleKind::Donations,
+        SaleKind::Goods => log::SaleKind::Goods,
     }
 }
 
@@ -79,6 +84,7 @@ pub fn to_proto(kind: SaleKind) -> pb::SaleKind {
         SaleKind::Membership => pb::SaleKind::Membership,
         SaleKind::GiftCards => pb::SaleKind::GiftCards,
         SaleKind::Donations => pb::SaleKind::Donations,
+        SaleKind::Goods => pb::SaleKind::Goods,
     }
 }
 
@@ -88,5 +94,6 @@ pub fn from_proto(kind: pb::SaleKind) -> SaleKind {
         pb::SaleKind::Membership => SaleKind::Membership,
         pb::SaleKind::GiftCards => SaleKind::GiftCards,
         pb::SaleKind::Donations => SaleKind::Donations,
+        pb::SaleKind::Goods => SaleKind::Goods,
     }
 }

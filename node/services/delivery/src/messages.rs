@@ -97,6 +97,7 @@ impl Draft {
                 | OutboxTopic::RenewalInvited
                 | OutboxTopic::ExchangeFailed { .. }
                 | OutboxTopic::MembershipEnding { .. }
+                | OutboxTopic::GoodsWithdrawn
                 | OutboxTopic::PassShortened,
             )
             | (
@@ -337,6 +338,7 @@ impl Draft {
             (_, OutboxTopic::MembershipEnding { .. }) => "membership.ending",
             (_, OutboxTopic::TicketsChanged | OutboxTopic::GiftChanged { .. }) => "ticket.changed",
             (_, OutboxTopic::GroupComplete) => "order.group_complete",
+            (_, OutboxTopic::GoodsWithdrawn) => "order.goods_withdrawn",
             (_, OutboxTopic::PassShortened) => "ticket.day_cancelled",
             (_, OutboxTopic::WaitlistJoined) => "visitor.waitlisted",
             (_, OutboxTopic::EventMoved | OutboxTopic::GiftMoved { .. }) => "event.moved",

@@ -4,6 +4,7 @@
 mod contract;
 mod donation;
 pub(crate) mod facts;
+mod goods;
 mod membership;
 mod money;
 mod online;
@@ -91,12 +92,18 @@ pub fn write(facts: &Facts, context: &RenderContext, to: &Person, format: Format
     writer.add_online(&mut details);
     if facts.occasion.is_purchase() {
         (details.price, details.refund_terms) = (writer.price(), writer.refund_terms());
+        if facts.goods.is_some() {
+            details.refund_terms.clear();
+        }
         writer.add_contract(&mut details);
+    }
+    if facts.occasion.has_codes() || matches!(facts.occasion, Occasion::GoodsWithdrawn) {
+        writer.add_collection(&mut details);
     }
     if writer.is_donation_receipt() {
         writer.complete_donation_receipt(&mut details, to);
     }
-    if matches!(facts.occasion, Occasion::Moved) && !facts.is_donation {
+    if matches!(facts.occasion, Occasion::Moved) && !facts.is_donation && facts.goods.is_none() {
         details.moved_tickets = writer.tickets();
     }
     let mut notice = Notice {
@@ -126,6 +133,7 @@ impl Writer<'_> {
         let total = bill.map(|bill| self.amount(bill.total)).unwrap_or_default();
         match self.facts.occasion {
             _ if self.is_donation_receipt() => self.donation_receipt(),
+            _ if self.is_goods_confirmation() => self.goods_confirmation(),
             Occasion::Confirmation if bill.is_some() => NoticeKind::Order { total, tickets: self.tickets() },
             Occasion::Confirmation | Occasion::Reissued => NoticeKind::Tickets { tickets: self.tickets() },
             Occasion::Issued(reason) => NoticeKind::Issued { reason, total, tickets: self.tickets() },
@@ -175,6 +183,7 @@ impl Writer<'_> {
             }
             Occasion::MembershipEnding { ends_ms } => self.membership_ending(ends_ms),
             Occasion::ExchangeFailed(amount) => self.phrased("exchange_failed", &[("amount", &self.amount(amount))]),
+            Occasion::GoodsWithdrawn => self.goods_withdrawal(),
             Occasion::WaitlistJoined => self.phrased("waiting_list_joined", &[]),
             Occasion::WaitlistReserved { until_ms } if !self.format.is_sms() => {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
@@ -313,6 +322,7 @@ impl Writer<'_> {
         }
         if let Occasion::Reversal(reversal, status) = &facts.occasion
             && reversal.tickets > 0
+            && facts.goods.is_none()
             && *status != EventStatus::Cancelled
         {
             if let NoticeKind::Reversal { tickets, .. } = about

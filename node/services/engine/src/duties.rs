@@ -31,7 +31,7 @@ impl Duties {
             ContractKind::Admission => false,
             // A donor gets nothing in return, so there is no contract of sale.
             ContractKind::Donation => false,
-            ContractKind::Membership | ContractKind::GiftCard => true,
+            ContractKind::Membership | ContractKind::GiftCard | ContractKind::Goods => true,
         }
     }
 
@@ -42,12 +42,12 @@ impl Duties {
         Duties::new(terms.country_at(contract.accepted_at_ms), &contract.currency, contract.kind)
     }
 
-    /// Returns the last millisecond in which the buyer may withdraw. The day of the order does not count, and a period
+    /// Returns the last millisecond in which the buyer may withdraw. The day of receipt does not count, and a period
     /// that would end at a weekend lasts until Monday.
-    pub fn withdraw_until_ms(self, placed_at_ms: u64, zone: &Zone) -> Option<u64> {
+    pub fn withdraw_until_ms(self, received_at_ms: u64, zone: &Zone) -> Option<u64> {
         let days = i64::from(self.withdrawal_days?);
         // Noon stays on its day when the clocks change.
-        let last_noon_ms = zone.day_start(placed_at_ms as i64, false) + days * DAY_MS + DAY_MS / 2;
+        let last_noon_ms = zone.day_start(received_at_ms as i64, false) + days * DAY_MS + DAY_MS / 2;
         let weekday = i64::from(zone.civil(last_noon_ms).weekday().to_monday_zero_offset());
         let extra_days = if weekday >= 5 { 7 - weekday } else { 0 };
         u64::try_from(zone.day_start(last_noon_ms + (extra_days + 1) * DAY_MS, false) - 1).ok()
@@ -60,12 +60,13 @@ mod tests {
 
     #[test]
     fn withdrawal_follows_from_the_country_and_the_kind() {
-        use ContractKind::{Admission, Donation, GiftCard, Membership};
+        use ContractKind::{Admission, Donation, GiftCard, Goods, Membership};
         for (country, currency, kind, days) in [
             ("DE", "EUR", Membership, Some(14)),
             ("NO", "USD", GiftCard, Some(14)),
             ("DE", "EUR", Admission, None),
             ("DE", "EUR", Donation, None),
+            ("DE", "EUR", Goods, Some(14)),
             ("CH", "EUR", Membership, None),
             ("", "PLN", GiftCard, Some(14)),
             ("", "CNY", GiftCard, None),

@@ -215,6 +215,7 @@ impl Route {
             "{event_id}" => event.to_string(),
             "{destination}" => "mail".into(),
             "{order_id}" if self.path.ends_with("/membership") => crate::admin::members::join(node, *event).0,
+            "{order_id}" if self.path.ends_with("/collection") => id_text(&crate::admin::withdrawal::buy(node, *event)),
             "{order_id}" if self.path.contains("/leases/") => {
                 let leases = format!("/v1/events/{}/leases", *event);
                 let created = node.post(&leases, LEASE);
@@ -365,6 +366,9 @@ impl Route {
     fn prepare_event(&self, node: &TestNode) -> u64 {
         if self.tail() == "/donation-terms" {
             return crate::admin::donations::add_fund(node);
+        }
+        if self.tail() == "/goods-terms" || self.path.contains("/collection") {
+            return crate::admin::goods::add_stall(node);
         }
         if self.tail() == "/gift-card-sales" {
             return crate::admin::gift_cards::add_seller(node);
@@ -526,6 +530,8 @@ impl Route {
             }
             (_, "/codes/generate") => json!({ "rule": "guests", "count": 2 }),
             (_, "/donation-terms") => json!({ "suggested": [500] }),
+            (_, "/goods-terms") => json!({ "instructions": "In the foyer", "articles": [] }),
+            (_, "/orders/{order_id}/collection") => json!({}),
             (_, "/membership-plan") => return crate::admin::members::TERMS.into(),
             (_, "/members/import") => return "Name\nAda Byron\n".into(),
             (_, "/v1/gift-cards/lookup") => {

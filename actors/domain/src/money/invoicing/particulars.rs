@@ -43,6 +43,7 @@ pub enum SoldKind {
     Ticket,
     Membership,
     GiftCard,
+    Goods,
 }
 
 /// Local dates, as days since 1 January 1970. Both are included.
@@ -55,7 +56,7 @@ pub struct Days {
 stored!(Particulars: issuer seller_country seller_email seller_phone sold);
 stored!(Issuer: 1 Onsale, 2 Service);
 stored!(Sold: kind days discount);
-stored!(SoldKind: 1 Ticket, 2 Membership, 3 GiftCard);
+stored!(SoldKind: 1 Ticket, 2 Membership, 3 GiftCard, 5 Goods);
 stored!(Days: first last);
 
 impl Document {

@@ -41,9 +41,9 @@ pub struct BasketWork {
 stored!(BasketWork: basket charge routes);
 
 impl Sale {
-    /// Returns where a confirmation goes that the parts of a basket can share. A donation's receipt is never shared.
+    /// Returns where a confirmation goes that the parts of a basket can share. A donation and goods have their own.
     fn shared_email_routes(&self) -> Vec<String> {
-        if self.donation_terms().is_some() { Vec::new() } else { self.calendar().notification_routes() }
+        if self.kind().is_extra() { Vec::new() } else { self.calendar().notification_routes() }
     }
 
     /// Pins the first event's hold, and asks the others to pin theirs. Any charge must be parked.

@@ -2,6 +2,7 @@
 
 use onsale_core::check_in::{CHECK_OUT_MAX, Scan};
 use onsale_core::orders::FeedTag;
+use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 
 use crate::command::service::{CommandResult, check_len, success};
@@ -13,6 +14,10 @@ const GATE: &str = "check-out";
 impl Sale {
     pub(crate) fn check_out(&mut self, tickets: &[TicketNumber]) -> CommandResult {
         check_len(tickets.len(), CHECK_OUT_MAX)?;
+        // An exit would let a refund put collected goods back in stock.
+        if self.goods_terms().is_some() {
+            return Err(Rejection::EntryRefused);
+        }
 
         self.checks_passed = true;
         let at_ms = self.now_ms;

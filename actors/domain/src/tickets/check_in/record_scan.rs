@@ -24,6 +24,9 @@ impl Sale {
     pub(crate) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> CommandResult {
         check_texts([&scan.gate])?;
         self.order_book().check_issued(number)?;
+        if self.goods_terms().is_some() {
+            return Err(Rejection::EntryRefused);
+        }
         let record = self.ticket_record(number);
         // A scan that staff have undone must not come back through a retry or a repeated upload.
         if record.is_some_and(|it| it.has_undone(scan)) {

@@ -273,8 +273,8 @@ impl EventAdmin {
         if self.node.read(&replica, |sale, _| sale.sells_gift_cards()).await? {
             return Err(Problem::rejected(onsale_core::rejection::Rejection::NotForGiftCards).into());
         }
-        if self.node.read(&replica, |sale, _| sale.donation_terms().is_some()).await? {
-            return Err(Problem::bad_request("a sale of donations has no dates to copy. Create another one").into());
+        if self.node.read(&replica, |sale, _| sale.kind().is_extra()).await? {
+            return Err(Problem::bad_request("donations and goods have no dates to copy. Create another sale").into());
         }
         // A copy starts without the retired seats and sections, so its indices may differ.
         let map = self.whole_map(&replica).await?;

@@ -51,7 +51,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         | SuspendedTickets | TicketsPerUse | OpeningNeedsPrices | HiddenGiftCodes | ProviderComparison | RestatedEdits
         | LostSeasonParts | SuppressedAddresses | RetriedWebhooks | AllLateRecipients | ReservedVouchers | RefundPayees
         | FinalClosings | BlockedReservations | MovedReservations | AbandonedTransfers | RepeatedGoodwill
-        | PlatformIbans | CheaperPlaces | KeptPasses | ChosenAmounts | Donations => vec![],
+        | PlatformIbans | CheaperPlaces | KeptPasses | ChosenAmounts | Donations | Goods => vec![],
         // It changes only the documents that are issued afterwards.
         StructuredInvoices => vec![],
         KeyedTicketNumbers => when(|sale, _| is_in_use(sale)),

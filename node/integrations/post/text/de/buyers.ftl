@@ -94,6 +94,11 @@ email-donation-more = Bitte bewahren Sie diesen Beleg auf. Sie haben keine Gegen
 email-donation-button = Beleg ansehen
 email-donation-declaration = Als { $name }, { $address }, haben Sie erklärt: „{ $wording }“
 
+email-goods-title = Ihre Bestellung ist abholbereit
+email-goods-text = Vielen Dank für Ihre Bestellung bei { $event }: { $items }. Ihr Abholcode lautet { $code }.
+email-goods-more = Zeigen Sie den Code an der Kasse. Er ist kein Ticket.
+email-goods-button = Bestellung ansehen
+
 email-exchange-title = Tickets umgetauscht
 email-exchange-text = Ihr Umtausch für { $event } ist abgeschlossen. Die zurückgegebenen Tickets sind nicht mehr gültig.
 email-exchange-more = Ihr Wert wurde abzüglich etwaiger Umtauschgebühren auf die folgenden neuen Tickets angerechnet.

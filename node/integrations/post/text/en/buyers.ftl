@@ -117,6 +117,11 @@ email-donation-more = Please keep this receipt. No goods or services were given 
 email-donation-button = View your receipt
 email-donation-declaration = As { $name }, { $address }, you declared: “{ $wording }”
 
+email-goods-title = Your order is ready to collect
+email-goods-text = Thank you for your order from { $event }: { $items }. Your collection code is { $code }.
+email-goods-more = Show the code at the counter. It is not a ticket.
+email-goods-button = View your order
+
 email-exchange-title = Tickets exchanged
 email-exchange-text = Your exchange for { $event } is complete. The tickets that you gave back are no longer valid.
 email-exchange-more = Their value, less any exchange fee, was counted towards the new tickets below.

@@ -94,6 +94,11 @@ email-donation-more = Guarde este recibo. No se han entregado bienes ni servicio
 email-donation-button = Ver el recibo
 email-donation-declaration = Como { $name }, { $address }, ha declarado: «{ $wording }»
 
+email-goods-title = Su pedido está listo para recoger
+email-goods-text = Gracias por su pedido de { $event }: { $items }. Su código de recogida es { $code }.
+email-goods-more = Muestre el código en taquilla. No es una entrada.
+email-goods-button = Ver el pedido
+
 email-exchange-title = Entradas cambiadas
 email-exchange-text = Su cambio para { $event } se ha completado. Las entradas que devolvió ya no son válidas.
 email-exchange-more = Su valor, menos los posibles gastos de cambio, se ha descontado de las nuevas entradas de abajo.

@@ -116,6 +116,11 @@ email-donation-more = Conservez ce reçu. Ce don n’a donné lieu à aucune con
 email-donation-button = Voir le reçu
 email-donation-declaration = En tant que { $name }, { $address }, vous avez déclaré : « { $wording } »
 
+email-goods-title = Votre commande est prête à être retirée
+email-goods-text = Merci pour votre commande ({ $event }) : { $items }. Votre code de retrait est { $code }.
+email-goods-more = Présentez le code au guichet. Ce n’est pas un billet.
+email-goods-button = Voir la commande
+
 email-exchange-title = Billets échangés
 email-exchange-text = Votre échange pour { $event } est effectué. Les billets que vous avez rendus ne sont plus valables.
 email-exchange-more = Leur valeur, moins les éventuels frais d'échange, a été déduite du prix des nouveaux billets ci-dessous.

@@ -94,6 +94,11 @@ email-donation-more = この受領書は大切に保管してください。対�
 email-donation-button = 受領書を見る
 email-donation-declaration = { $name }様（{ $address }）の申告内容：「{ $wording }」
 
+email-goods-title = ご注文の商品をお受け取りいただけます
+email-goods-text = 「{ $event }」でのご注文ありがとうございます：{ $items }。受け取りコードは{ $code }です。
+email-goods-more = 窓口でコードをご提示ください。このコードはチケットではありません。
+email-goods-button = 注文を見る
+
 email-exchange-title = チケット交換完了
 email-exchange-text = 「{ $event }」のチケット交換が完了しました。交換前のチケットは無効になりました。
 email-exchange-more = 交換前のチケット代金は、所定の交換手数料を差し引いて、下記の新しいチケットに充当しました。

@@ -114,6 +114,11 @@ email-donation-more = 请保留此收据。我们未就此提供任何商品或�
 email-donation-button = 查看收据
 email-donation-declaration = { $name }（{ $address }）已声明：“{ $wording }”
 
+email-goods-title = 您的订单可以领取了
+email-goods-text = 感谢您在“{ $event }”订购：{ $items }。您的领取码是 { $code }。
+email-goods-more = 请在售票处出示领取码。领取码不是门票。
+email-goods-button = 查看订单
+
 email-exchange-title = 换票成功
 email-exchange-text = 您的“{ $event }”门票已更换，换出的门票已失效。
 email-exchange-more = 原票款在扣除换票费（如有）后，已用于抵扣以下新门票。

@@ -57,7 +57,7 @@ pub(super) fn get(
         None => message.offer.is_empty().then(|| sale.offered_contract(partner, now_ms)),
     };
     let right = map.zip(contract).and_then(|(map, it)| withdrawal::Period::of(map, SaleId(message.event_id), &it));
-    let right = right.filter(|it| now_ms <= it.until_ms);
+    let right = right.filter(|it| now_ms <= it.last_ms());
     Ok(pb::GetTermsResponse {
         currency,
         decimals,
@@ -70,7 +70,8 @@ pub(super) fn get(
         season_refund_by_tiers: terms.season_return.map(|quote| quote.refund),
         season_kept_by_tiers: terms.season_return.map_or(0, |quote| quote.kept),
         withdrawal_days: right.map_or(0, |it| it.days),
-        withdraw_until_ms: order.and(right).map(|it| it.until_ms),
+        withdraw_until_ms: order.and(right).and_then(|it| it.until_ms),
+        withdrawal_awaits_collection: right.is_some_and(|it| it.until_ms.is_none()),
         is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
         needs_document: sale.vault().terms().real_names,
     })

@@ -26,15 +26,23 @@ use crate::{Port, status};
 #[derive(Clone, Copy)]
 pub(super) struct Period {
     pub days: u32,
-    pub until_ms: u64,
+    /// `None` while goods await collection, because the days have not begun.
+    pub until_ms: Option<u64>,
 }
 
 impl Period {
     pub(super) fn of(map: &Map, event: SaleId, contract: &Contract) -> Option<Period> {
         let performance = Performance::in_map(map, event)?;
         let duties = Duties::of(contract, &TermsHistory::of(map, &performance.organiser));
-        let until_ms = duties.withdraw_until_ms(contract.placed_at_ms, &performance.zone)?;
+        let until_ms = match contract.received_at_ms {
+            Some(at_ms) => Some(duties.withdraw_until_ms(at_ms, &performance.zone)?),
+            None => None,
+        };
         Some(Period { days: duties.withdrawal_days?, until_ms })
+    }
+
+    pub(super) fn last_ms(self) -> u64 {
+        self.until_ms.unwrap_or(u64::MAX)
     }
 }
 
@@ -56,7 +64,7 @@ pub(crate) async fn withdraw(
 
     let mut quote = read(router, event, query(Vec::new())).await?;
     if quote.withdrawn_at_ms.is_none() {
-        let until_ms = Period::of(&map, event, &quote.contract).map_or(0, |it| it.until_ms);
+        let until_ms = Period::of(&map, event, &quote.contract).map_or(0, Period::last_ms);
         if partners.clock.now_ms() > until_ms {
             return Err(status::refused(Rejection::NotReturnable { until_ms }));
         }

@@ -9,6 +9,7 @@ import { bar, h, mutedText } from "../dom.js";
 import { giftCardRefund } from "../gift-cards/dialogs.js";
 import { addOnsPanel } from "../order/add-ons.js";
 import { answersPanel } from "../order/answers.js";
+import { orderCollection } from "../goods/collection.js";
 import { buyer } from "../order/buyer.js";
 import { invoicesPanel } from "../order/invoices.js";
 import { printButtons } from "../order/print.js";
@@ -73,6 +74,7 @@ function amounts({ order, tariff }) {
 async function ticketList(view, places) {
   const { page, path, order, tariff } = view;
   if (!order.tickets.length) return empty("ticket", t("order.empty"), t("order.empty.hint", { places }));
+  if (tariff.goods && page.may("staff")) return orderCollection(page, order.order_id);
   if (page.may("counter:sell")) {
     return tickets(page, tariff, await get(`${path}/tickets`, page.signal), (ticket) => ticketActions(view, ticket));
   }
@@ -104,6 +106,7 @@ export async function open(page) {
   const season = page.may("counter:sell") ? await seasonOf(path, signal).catch(() => undefined) : undefined;
   const view = { page, path, order, tariff, season };
   const isStaff = page.may("staff");
+  const hasTickets = order.tickets.length > 0 && !tariff.goods;
   const [owed, charges, refunds, list, history, answers, invoices] = await Promise.all([
     isStaff && refundOwed(view),
     orderCharges(view),
@@ -137,8 +140,8 @@ export async function open(page) {
         invoices,
         await addOnsPanel(view),
         panel(
-          { title: t("column.tickets"), icon: "ticket" },
-          page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets: order.tickets.length > 0 })),
+          tariff.goods ? { title: t("page.goods"), icon: "shop" } : { title: t("column.tickets"), icon: "ticket" },
+          page.may("counter:sell") && bar(printButtons(page, order.order_id, { hasTickets })),
           list,
         ),
       ),

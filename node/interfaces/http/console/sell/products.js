@@ -37,6 +37,7 @@ const IS_PLACE = {
   membership: false,
   gift_card: false,
   donation: false,
+  goods: false,
 };
 
 /**

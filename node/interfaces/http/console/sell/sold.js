@@ -3,6 +3,7 @@
 import { action } from "../ask.js";
 import { rehearse } from "../create.js";
 import { button, card, h, link } from "../dom.js";
+import { orderCollection } from "../goods/collection.js";
 import { printButtons, printReceipt, printTickets } from "../order/print.js";
 import { money, t } from "../text.js";
 import { line, tickets } from "../tickets.js";
@@ -42,10 +43,11 @@ export function sold(page, tariff, order, { total, tendered }) {
       "div",
       { class: "bar unprinted" },
       next,
-      printButtons(page, order_id),
+      printButtons(page, order_id, { hasTickets: order.tickets.length > 0 }),
       link(t("sell.order"), `${page.href}/orders/${order_id}`, "button"),
       tariff.extras.map(({ event_id, name }) => link(name, `#/events/${event_id}/sell`, "button ghost")),
       page.event.test_mode &&
+        order.tickets.length > 0 &&
         page.may("staff") && [
           button(t("sell.scan"), () => {
             sessionStorage.setItem("onsale-code", code);
@@ -55,7 +57,7 @@ export function sold(page, tariff, order, { total, tendered }) {
         ],
     ),
     h("p", { class: "quiet sell-keys unprinted" }, t("sell.keys.sold")),
-    tickets(page, tariff, order),
+    tariff.goods && page.may("staff") ? orderCollection(page, order_id) : tickets(page, tariff, order),
   );
   // The shortcuts click buttons that are never shown, because an `action` button reports a failure and offers a retry.
   const [ticketsButton, receiptButton] = [() => printTickets(page, order_id), () => printReceipt(page, order_id)].map(

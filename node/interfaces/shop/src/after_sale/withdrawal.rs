@@ -52,6 +52,9 @@ fn statement(change: &OrderChange<'_>, quote: &api::WithdrawOrderResponse) -> Ma
         p { (cx.tf("withdrawal.statement", &[("number", &order.order.number), ("event", &cx.title(event))])) }
         @if !order.contact.name.is_empty() { p { b { (order.contact.name) } } }
         (totals(cx, &change.sale, &rows, cx.t("after.refund"), quote.refund))
+        @if order.details.collection.iter().flat_map(|it| &it.items).any(|it| it.collected_at_ms.is_some()) {
+            p { (cx.t("goods.bring_back")) }
+        }
         @if quote.refund > 0 { p.small.muted { (cx.t("after.refund_hint")) } }
         @if !order.contact.mail.is_empty() {
             p.small.muted {

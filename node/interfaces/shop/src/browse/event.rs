@@ -47,16 +47,18 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
     let benefits = Box::pin(join::benefits(&cx, &sale)).await;
     let is_membership = sale.offer.membership.is_some();
     let is_donation = sale.offer.donation.is_some();
-    let has_tickets = !sale.offer.sells_gift_cards && !is_membership && !is_donation;
+    let is_goods = sale.offer.goods.is_some();
+    let has_tickets = !sale.offer.sells_gift_cards && !is_membership && !is_donation && !is_goods;
     let description = cx.description(event);
     // The main button, as a page name and a label. Omit it if that page could not help the visitor.
     let action = match status::action(&cx, event) {
         _ if is_preview || join::is_over(&sale) => None,
         Some(("waitlist", _)) if has_resale => Some(("resale", cx.t("browse.event.resale"))),
-        Some(("waitlist", _)) if !sale.offer.sends_email => None,
+        Some(("waitlist", _)) if !sale.offer.sends_email || is_goods => None,
         Some(("tickets", _)) if !status::is_payable(&cx, &sale) => None,
         Some(("tickets", _)) if sale.offer.sells_gift_cards => Some(("tickets", cx.t("gift_card.buy"))),
         Some(("tickets", _)) if is_donation => Some(("tickets", cx.t("donation.give"))),
+        Some(("tickets", _)) if is_goods => Some(("tickets", cx.t("goods.choose"))),
         Some(("tickets", _)) if is_membership => Some(("tickets", cx.t("members.join"))),
         action => action,
     };
@@ -74,7 +76,7 @@ async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
             div.stack.loose {
                 @if is_membership && !is_over { section.card { h2 { (cx.t("members.benefits")) } (benefits) } }
                 @if !description.is_empty() {
-                    section.stack { h2 { (cx.t(if is_donation { "donation.about" } else if is_membership { "members.about" } else { "browse.event.about" })) } (ui::paragraphs(description)) }
+                    section.stack { h2 { (cx.t(if is_donation { "donation.about" } else if is_goods { "goods.about" } else if is_membership { "members.about" } else { "browse.event.about" })) } (ui::paragraphs(description)) }
                 }
                 (media::gallery(&cx, event))
                 @if !is_over && !is_donation && !join::is_over(&sale) && event.prices.is_some() {

@@ -6,7 +6,8 @@ use crate::prelude::*;
 
 const CAROUSEL_SIZE: usize = 4;
 const NEXT_MAX: usize = 12;
-const OTHER_KINDS: [api::SaleKind; 3] = [api::SaleKind::Membership, api::SaleKind::GiftCards, api::SaleKind::Donations];
+const OTHER_KINDS: [api::SaleKind; 4] =
+    [api::SaleKind::Membership, api::SaleKind::GiftCards, api::SaleKind::Donations, api::SaleKind::Goods];
 
 pub async fn page(cx: Context) -> Reply {
     let Catalogue { overview, all } = Catalogue::load(&cx).await?;

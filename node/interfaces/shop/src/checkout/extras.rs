@@ -1,4 +1,4 @@
-//! Offers the organiser's products that are not admissions, such as a donation, and adds one to the basket.
+//! Offers the organiser's products that are not admissions, a donation or goods, and adds one to the basket.
 //!
 //! An *extra* is a sale of its own, so it joins the basket like another event.
 
@@ -6,9 +6,9 @@ use super::basket::Basket;
 use super::holding::{self, Placed, Selection};
 use super::state::{self, HeldBasket};
 use crate::browse::Status;
-use crate::donations;
 use crate::offer::{self, Sale};
 use crate::prelude::*;
+use crate::{donations, goods};
 
 /// The name of the buttons that add an extra. Their value is its event ID, a colon, and the choice.
 pub(super) const BUTTON: &str = "extra";
@@ -62,6 +62,16 @@ pub(super) async fn offers(cx: &Context, basket: &Basket, held: &HeldBasket) -> 
                     (donations::choices(cx, sale, terms, BUTTON, &format!("{}:", sale.event.event_id), &field(sale)))
                 }
             }
+            @if let Some(terms) = &sale.offer.goods {
+                @let articles = goods::choices(cx, sale, terms, BUTTON, &format!("{}:", sale.event.event_id));
+                @if !articles.0.is_empty() {
+                    section.card id={ "offer-" (sale.event.event_id) } {
+                        h2 { (cx.title(&sale.event)) }
+                        p.muted { (cx.name(&sale.event, &terms.instructions)) }
+                        (articles)
+                    }
+                }
+            }
         }
     }
 }
@@ -70,7 +80,7 @@ pub(super) async fn offers(cx: &Context, basket: &Basket, held: &HeldBasket) -> 
 fn selection(cx: &Context, sale: &Sale, choice: &str) -> Result<Selection, Error> {
     let line = match &sale.offer.donation {
         Some(terms) => donations::line(cx, sale, terms, choice, &field(sale))?,
-        None => return Err(cx.invalid("checkout.changed")),
+        None => goods::line(sale, choice).ok_or_else(|| cx.invalid("checkout.changed"))?,
     };
     Ok(Selection { event_id: sale.event.event_id, lines: vec![line], ..Selection::default() })
 }

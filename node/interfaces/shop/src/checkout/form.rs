@@ -111,7 +111,7 @@ impl Form<'_> {
                 @if let Some(trip) = &held.trip { p { b { (trip) } } }
                 @if held.is_donation() { (self.donation()) } @else { (self.tickets()) (self.holders()) }
                 (self.questions())
-                @if !held.is_donation() && (super::limits::can_post(held) || held.sale.offer.rotating_code_only) { (self.delivery()) }
+                @if !held.is_donation() && (super::limits::can_post(held) || held.sale.offer.rotating_code_only || held.sale.offer.goods.is_some()) { (self.delivery()) }
             }
         }
     }
@@ -156,7 +156,7 @@ impl Form<'_> {
                     div.row {
                         @if count < max || held.sale.offer.has_inventory {
                             button id=(basket.field("add")) class="button small" name="do" value=(basket.field("add")) formnovalidate {
-                                (ui::icon("plus")) (cx.t(if held.sale.offer.membership.is_some() { "members.add" } else { "checkout.add" }))
+                                (ui::icon("plus")) (cx.t(if held.sale.offer.membership.is_some() { "members.add" } else if held.sale.offer.goods.is_some() { "goods.add" } else { "checkout.add" }))
                             }
                         }
                         (self.update_button())
@@ -249,7 +249,7 @@ impl Form<'_> {
                         aria-label=(cx.tf("checkout.type_of", &[("seat", &seat)])) data-update {
                         @for id in types { option value=(id) selected[id == chosen] { (self.type_name(id)) } }
                     }
-                } @else {
+                } @else if held.sale.offer.goods.is_none() {
                     span.muted { (self.type_name(current)) }
                 }
                 @if can_change { (self.amount(at)) }
@@ -397,6 +397,8 @@ impl Form<'_> {
         let Form { cx, basket, held, problems, .. } = *self;
         if held.sale.offer.sells_gift_cards {
             return super::recipients::fields(cx, basket, held, problems);
+        } else if held.sale.offer.goods.is_some() {
+            return html! {};
         }
         let admissions = held.hold.tickets.iter().enumerate().filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
@@ -454,6 +456,10 @@ impl Form<'_> {
     }
 
     fn delivery(&self) -> Markup {
+        if let Some(terms) = &self.held.sale.offer.goods {
+            let instructions = self.cx.name(&self.held.sale.event, &terms.instructions);
+            return html! { section.card { h2 { (self.cx.t("goods.collection")) } p { (instructions) } } };
+        }
         let Form { cx, basket, held, problems, .. } = *self;
         let (offer, hold) = (&held.sale.offer, &held.hold);
         let [delivery, title, address] = ["delivery", "delivery-title", "address"].map(|it| basket.field(it));

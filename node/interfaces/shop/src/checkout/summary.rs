@@ -38,6 +38,9 @@ pub fn title(cx: &Context, event: &api::Event) -> String {
 
 /// Counts what one event's part of a basket holds.
 pub(crate) fn count(cx: &Context, held: &HeldBasket, count: usize) -> String {
+    if held.sale.offer.goods.is_some() {
+        return cx.tn("goods.count", count);
+    }
     if held.is_donation() {
         return cx.t("donation.item").to_owned();
     }
@@ -134,6 +137,8 @@ async fn part_conditions(cx: &Context, basket: &Basket, held: &HeldBasket) -> (M
         };
         if held.is_donation() {
             html! { p { (cx.t("donation.terms")) } }
+        } else if held.sale.offer.goods.is_some() {
+            terms::for_goods(cx, fetched, &event.time_zone)
         } else if held.sale.offer.sells_gift_cards {
             terms::for_gift_card(cx, fetched, &event.time_zone)
         } else {

@@ -238,7 +238,7 @@ fn row(picker: &PickerRequest, product: &Product, price: &Price, preset: u32) ->
     html! {
         li {
             div.grow {
-                @if product.prices.len() > 1 || !product.is_add_on { div { (price.name) } }
+                @if product.prices.len() > 1 || (!product.is_add_on && picker.sale.offer.goods.is_none()) { div { (price.name) } }
                 @if let Some(total) = price.total {
                     div.price { @if total == 0 { (cx.t("offer.free")) } @else { (picker.money(total)) } }
                     input type="hidden" name={ "shown." (field) } value={ (total) ":" (price.order_fees) };

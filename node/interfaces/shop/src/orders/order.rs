@@ -28,10 +28,13 @@ pub async fn page(cx: Context) -> Reply {
         order => order?,
     };
     recent::add(&cx, order.link);
-    let can_withdraw = fetched.as_ref().is_ok_and(|it| it.withdraw_until_ms.is_some());
+    let can_withdraw =
+        fetched.as_ref().is_ok_and(|it| it.withdraw_until_ms.is_some() || it.withdrawal_awaits_collection);
+    let has_goods = order.details.collection.as_ref().is_some_and(|it| !it.items.is_empty());
     let terms = async {
         match order.details.season_event_id {
             _ if order.details.is_read_only => Markup::default(),
+            _ if has_goods => terms::for_goods(&cx, &fetched, &event.time_zone),
             _ if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => {
                 terms::for_gift_card(&cx, &fetched, &event.time_zone)
             }
@@ -52,6 +55,7 @@ pub async fn page(cx: Context) -> Reply {
     let title = match no_tickets_texts(&cx, &order.order) {
         Some([label, _]) => label,
         None if is_donation => cx.t("donation.thanks"),
+        None if has_goods => cx.t("goods.yours"),
         None if order.tickets.iter().any(|it| !it.gift_card_code.is_empty()) => cx.t("gift_card.yours"),
         None if order.details.tickets.iter().any(|it| it.membership.is_some()) => cx.t("members.yours"),
         None if is_new => cx.t("orders.thanks"),
@@ -82,6 +86,7 @@ pub async fn page(cx: Context) -> Reply {
                 @if let Some(price) = donated {
                     (crate::donations::receipt(&cx, &event, &order.money(&cx, price.total), &order.contact))
                 }
+                (Box::pin(crate::goods::collection(&cx, &event, order.details.collection.as_ref())).await)
                 (view.tickets())
                 @if order.details.has_linked_orders {
                     p.muted.no-print { (cx.t("kinds.later_linked")) " " a href=(cx.url("/orders")) { (cx.t("orders.title")) } }
@@ -97,7 +102,7 @@ pub async fn page(cx: Context) -> Reply {
                 @if has_tickets && order.details.is_read_only { p.muted { (cx.t("orders.contact.box_office")) } }
                 (view.money(&invoices))
                 (view.contact())
-                @if has_tickets && !terms.0.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
+                @if (has_tickets || has_goods) && !terms.0.is_empty() { section.card { h2 { (cx.t("orders.terms")) } (terms) } }
             }
         }
     };
@@ -399,8 +404,14 @@ impl View<'_> {
         let is_tax_added = price.total > tickets + price.fees.iter().map(|fee| fee.amount).sum::<i64>();
         let refund_due = details.payment.as_ref().map_or(0, |it| it.refund_due);
         let pending_refund = (refund_due + details.refund_due_elsewhere).min(details.returned);
-        let items =
-            if details.tickets.iter().any(|it| it.membership.is_some()) { "members.count" } else { "orders.tickets" };
+        let items = if details.tickets.iter().any(|it| it.membership.is_some()) {
+            "members.count"
+        } else if details.collection.is_some() {
+            "goods.count"
+        } else {
+            "orders.tickets"
+        };
+        let has_items = !order.tickets.is_empty() || details.collection.as_ref().is_some_and(|it| !it.items.is_empty());
         let has_changed = details.returned > 0 || !order.order.successor_order_ids.is_empty();
         html! {
             section.card {
@@ -422,12 +433,12 @@ impl View<'_> {
                     (row(cx.t("gift_card.refunded"), details.refunded_to_gift_cards))
                     (row(cx.t("orders.resale_profit"), details.resale_profit))
                 }
-                @if (has_changed && !order.tickets.is_empty()) || details.returned > price.total {
+                @if (has_changed && has_items) || details.returned > price.total {
                     p.muted.small { (cx.t("orders.remaining_total")) }
                 }
                 div.order-menu {
                     (invoices)
-                    @if price.total > 0 && !order.tickets.is_empty() && !order.contact.mail.is_empty() && !details.is_read_only {
+                    @if price.total > 0 && has_items && !order.contact.mail.is_empty() && !details.is_read_only {
                         a href={ (self.path) "/invoice" } { (ui::icon("plus")) (invoice::request_title(cx, order)) }
                     }
                 }
@@ -446,7 +457,7 @@ impl View<'_> {
                     @if !contact.paper_to.is_empty() { p { (cx.tf("orders.by_post", &[("address", &contact.paper_to)])) } }
                     @if !details.tracking_number.is_empty() { p { (cx.tf("orders.tracking", &[("number", &details.tracking_number)])) } }
                     p.muted.small { (cx.t("orders.keep_private")) }
-                    @if !tickets.is_empty() {
+                    @if !tickets.is_empty() || details.collection.as_ref().is_some_and(|it| !it.items.is_empty()) {
                         div.order-menu { a href={ (self.path) "/contact" } { (ui::icon("mail")) (cx.t("orders.contact.change")) } }
                     }
                     (super::disown::link(cx, self.order))

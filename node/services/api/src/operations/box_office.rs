@@ -8,6 +8,7 @@ pub mod check_in;
 pub mod counter;
 pub mod door;
 pub mod exchanges;
+pub mod goods;
 pub mod leases;
 pub mod orders;
 pub mod pairing;

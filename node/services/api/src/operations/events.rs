@@ -8,6 +8,7 @@ pub mod checklist;
 pub mod donations;
 pub mod forecast;
 pub mod gift_cards;
+pub mod goods;
 pub mod hall_move;
 pub mod halls;
 pub mod imports;

@@ -87,6 +87,8 @@ pub struct Tariff {
     pub prices: Vec<Vec<Option<i64>>>,
     /// Set if the sale takes donations.
     pub donation: Option<crate::donations::DonationTerms>,
+    /// Set if the sale sells goods.
+    pub goods: Option<crate::goods::GoodsTerms>,
     /// The other sales of the organiser that the counter offers beside this one.
     pub extras: Vec<TariffExtra>,
 }

@@ -36,6 +36,10 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         gift_cards,
         // Undone with the price list that they depend on.
         donations,
+        // Undone with the plan that has their sections.
+        goods,
+        // Kept, because the buyers have made their statements.
+        goods_withdrawals,
         // Undone, and reinstated with the contacts that they describe.
         corrections: _,
         organiser,
@@ -106,6 +110,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     if let Some(passes) = saved_passes {
         Arc::make_mut(passes).mark_all_changed(0);
     }
+    undone.list_and_pause("articles of goods", *goods != last.goods);
+    goods_withdrawals.clone_from(&last.goods_withdrawals);
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
     match (organiser, &last.organiser) {
@@ -251,6 +257,8 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         donations: last.donations,
         description_revision: last.description_revision,
         keeps_calendar_ids: last.keeps_calendar_ids,
+        goods: last.goods,
+        goods_withdrawals: Arc::default(),
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
@@ -308,6 +316,8 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         erased_buyers: _,
         clock_offsets,
         donations: _,
+        goods: _,
+        goods_withdrawals: _,
     } = recorded;
     if let Some(references) = references {
         merged.reinstate_references(references, changed);

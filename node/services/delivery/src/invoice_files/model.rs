@@ -104,6 +104,7 @@ impl<'a> Model<'a> {
                 SoldKind::Ticket => self.language.fill("invoice.ticket", &[("name", &label)]),
                 SoldKind::Membership => self.language.fill("invoice.membership", &[("name", &label)]),
                 SoldKind::GiftCard => self.text("gift_card"),
+                SoldKind::Goods => label,
             },
             InvoiceItem::Fee { .. } if !label.is_empty() || document.particulars.is_none() => label,
             InvoiceItem::Retained if document.is_reduction(line) => self.text("refund"),

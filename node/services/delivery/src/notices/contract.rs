@@ -35,19 +35,27 @@ impl Writer<'_> {
     fn withdrawal_notice(&self, contract: &Contract) -> Option<Vec<String>> {
         let (language, profile) = (self.language, &self.context.profile);
         let duties = Duties::of(contract, &profile.terms);
-        let until_ms = duties.withdraw_until_ms(contract.placed_at_ms, &self.context.performance.zone);
-        let until_ms = until_ms.filter(|until_ms| self.facts.at_ms <= *until_ms)?;
+        let period = if let Some(at_ms) = contract.received_at_ms {
+            let until_ms = duties.withdraw_until_ms(at_ms, &self.context.performance.zone);
+            let until_ms = until_ms.filter(|until_ms| self.facts.at_ms <= *until_ms)?;
+            language.fill("withdrawal_right.period", &[("time", &self.time(until_ms))])
+        } else {
+            language.fill("withdrawal_right.from_collection", &[("days", &duties.withdrawal_days?.to_string())])
+        };
         let mut seller = vec![profile.name.as_str()];
         seller.extend(profile.address.lines().chain([profile.email.as_str(), profile.phone.as_str()]));
         seller.retain(|part| !part.is_empty());
         let mut lines = vec![
-            language.fill("withdrawal_right.period", &[("time", &self.time(until_ms))]),
+            period,
             language.fill("withdrawal_right.how", &[("organiser", &language.list(&seller))]),
             language.fill("withdrawal_right.form", &[("number", &self.order_number())]),
             language.text("withdrawal_right.refund").to_owned(),
         ];
         if contract.kind == ContractKind::GiftCard {
             lines.push(language.text("withdrawal_right.spent").to_owned());
+        }
+        if contract.kind == ContractKind::Goods {
+            lines.push(language.text("withdrawal_right.goods").to_owned());
         }
         Some(lines)
     }

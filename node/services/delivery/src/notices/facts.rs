@@ -28,6 +28,7 @@ use onsale_engine::privacy::Decryptor;
 use onsale_post::IssueReason;
 use onsale_units::visit::TicketTimes;
 
+use super::goods::GoodsFacts;
 use super::online::OnlineFacts;
 use super::slow_payment::SlowPayment;
 
@@ -71,6 +72,8 @@ pub struct Facts {
     pub uses_gift_card: bool,
     /// A donation has a receipt instead of tickets.
     pub is_donation: bool,
+    /// Goods have a collection code instead of tickets.
+    pub goods: Option<GoodsFacts>,
     /// The code of the card that was issued for the order's refunds.
     pub refund_card: Option<String>,
     /// Whether the order has moved to another hall.
@@ -110,6 +113,8 @@ pub enum Occasion {
     PassShortened(BTreeSet<u16>),
     /// An invitation to renew a season ticket, with its renewal code.
     Renewal(Arc<onsale_domain::packages::seasons::renewal::Invitation>, u128),
+    /// The buyer has withdrawn, and must bring their goods back.
+    GoodsWithdrawn,
     /// A reminder to renew a membership card, with its last moment.
     MembershipEnding {
         ends_ms: u64,
@@ -240,6 +245,7 @@ impl Occasion {
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
             Occasion::Renewal(..) => Some("season.renewal_offered"),
             Occasion::MembershipEnding { .. } => Some("membership.ending"),
+            Occasion::GoodsWithdrawn => Some("order.goods_withdrawn"),
             Occasion::GiftCancelled => Some("order.returned"),
             Occasion::PassShortened(_) => Some("ticket.day_cancelled"),
             Occasion::WaitlistJoined => Some("visitor.waitlisted"),
@@ -320,6 +326,7 @@ impl Facts {
                 let (_, ends_ms) = sale.describe(&sale.ticket(card.number).ok()?).times.validity();
                 (Occasion::MembershipEnding { ends_ms }, Some(place))
             }
+            OutboxTopic::GoodsWithdrawn => (Occasion::GoodsWithdrawn, None),
             OutboxTopic::GiftCardSent { place } => (Occasion::Issued(IssueReason::GiftCard), Some(place)),
             OutboxTopic::TicketsChanged => (Occasion::Issued(IssueReason::Changed), None),
             OutboxTopic::GiftChanged { place } => (Occasion::Issued(IssueReason::Changed), Some(place)),
@@ -436,6 +443,7 @@ impl Facts {
         }
         self.uses_gift_card = sale.uses_gift_card(order.id);
         self.is_donation = sale.donation_terms().is_some();
+        self.goods = GoodsFacts::read(sale, order.id);
         self.refund_card = sale.refund_gift_card(order.id).filter(|_| is_buyer).map(|(code, _)| code);
         let all_count = tickets.len();
         let refund_until_ms = match sale.after_sale_header().status {

@@ -623,7 +623,7 @@ fn confirmation_carries_the_terms_that_its_buyer_accepted() {
     for (accepted_at_ms, clause) in [(NOW_MS - 1, "No dogs."), (NOW_MS, "No cats.")] {
         let (kind, currency) = (ContractKind::Admission, "EUR".into());
         let contract =
-            Contract { kind, currency, is_withdrawable: true, accepted_at_ms, placed_at_ms: NOW_MS + DAY_MS };
+            Contract { kind, currency, is_withdrawable: true, accepted_at_ms, received_at_ms: Some(NOW_MS + DAY_MS) };
         let facts = Facts { contract: Some(contract), ..facts(Occasion::Confirmation, 1) };
         let email = |format| write(&facts, &context, &recipient("en"), format).email();
         let attachments = email(Format::Email).attachments;

@@ -64,6 +64,7 @@ impl Writer<'_> {
         if !self.facts.occasion.has_codes()
             || self.facts.tickets.is_empty()
             || self.facts.is_donation
+            || self.facts.goods.is_some()
             || self.context.key.is_none()
             || self.facts.is_rotating_only
         {

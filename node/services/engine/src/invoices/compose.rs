@@ -38,6 +38,7 @@ pub(super) struct OrderFacts {
     price: Option<PriceWithList>,
     transfer: Option<(BankTransfer, i64)>,
     is_for_gift_cards: bool,
+    is_for_goods: bool,
 }
 
 pub(super) struct Composer {
@@ -111,6 +112,7 @@ impl OrderFacts {
                 Some((transfer, payment.money.amount))
             }),
             is_for_gift_cards: sale.sells_gift_cards(),
+            is_for_goods: sale.goods_terms().is_some(),
             id,
             filed,
             missing,
@@ -235,6 +237,9 @@ impl Composer {
                 let (texts, event) = (LANGUAGES.find(language), &self.performance);
                 let place = SeatRef { section, seat };
                 let place = event.seat_name(texts, language, &self.seats, &self.tables, place, last_section);
+                if order.is_for_goods {
+                    return Some(place);
+                }
                 let kind = list.and_then(|it| it.types.get(usize::from(kind?)));
                 let name = kind.map(|it| event.type_name(texts, language, &it.id, &it.names));
                 Some(texts.list(&[name.unwrap_or_default(), place]))

@@ -43,6 +43,7 @@ pub(super) fn describe(
             // A donation sells nothing, so it is never invoiced.
             SaleKind::Donations => return None,
             SaleKind::GiftCards => (SoldKind::GiftCard, None),
+            SaleKind::Goods => (SoldKind::Goods, None),
             SaleKind::Membership => (SoldKind::Membership, card_days(sale, ticket)),
             SaleKind::Event => {
                 let ticket_type = price.and_then(|it| it.price_list.list.types.get(usize::from(type_index?)));

@@ -283,6 +283,7 @@ pub enum Kind {
     Offered,
     OfferWithdrawn,
     Entered,
+    Collected,
     Left,
     EventMoved,
     EventCancelled,

@@ -1,0 +1,12 @@
+shop-goods-about = 商品介绍
+shop-goods-add = 添加商品
+shop-goods-bring_back = 如已领取商品，请在撤回后 14 天内自费退回。商品退回后即予退款。
+shop-goods-choose = 选择商品
+shop-goods-collected = 已于 { $time } 领取
+shop-goods-collection = 领取
+shop-goods-count = { $n } 件商品
+shop-goods-show_code = 请在售票处出示此领取码：
+shop-goods-terms = 商品须到售票处领取，不予邮寄。商品不能用于入场，活动取消时商品订单仍然有效。
+shop-goods-waiting = 待领取
+shop-goods-withdrawal = 您有权在领取商品后 { $days } 天内无理由撤回本合同。
+shop-goods-yours = 您的商品
