@@ -89,6 +89,7 @@ fn goods_are_collected_once_and_return_to_stock_only_if_they_were_not() {
     node.post(&collection, "{}");
     assert_eq!(node.call("POST", &collection, "{}").problem_reason(), "TICKET_USED");
     assert_eq!(open_orders(node, stall), 0);
+    assert_eq!(node.get(&format!("{path}/reports/entries"))["rows"], json!([]));
 
     // One shirt comes back, and the buyer keeps the other.
     node.call_ok("DELETE", &format!("{order}/tickets/2/collection"), "");

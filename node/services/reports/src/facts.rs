@@ -194,7 +194,9 @@ impl OrderFacts {
         });
         let tickets = tickets.collect();
         let issued = sale.issued_ticket_count(id);
-        let scans = (0..=u16::MAX).take(issued as usize).filter_map(|place| {
+        // A collection of goods is stored as a scan, but nobody has entered.
+        let admissions = if sale.goods_terms().is_some() { 0 } else { issued };
+        let scans = (0..=u16::MAX).take(admissions as usize).filter_map(|place| {
             let ticket = TicketNumber { order: number, place };
             let valid = sale.ticket_record(ticket)?.scans.iter().filter(|scan| scan.used_valid_code());
             Some((place, valid.cloned().collect()))
