@@ -172,6 +172,10 @@ pub(super) fn build_request(
     uri: &Uri,
     message: &Message<'_>,
 ) -> Result<Option<Call>, DeliveryError> {
+    // No template has this text, and a buyer must not get the test message in its place.
+    if matches!(message.notice.about, NoticeKind::Phrased { .. }) {
+        return Ok(None);
+    }
     let kind = TemplateKind::from_notice(message.notice);
     let Some(template) = config.templates.get(&kind) else {
         return Ok(None);
