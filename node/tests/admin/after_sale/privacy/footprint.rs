@@ -19,6 +19,13 @@ pub struct Footprint {
     derived: BTreeSet<Vec<u8>>,
 }
 
+struct FileContents {
+    path: PathBuf,
+    raw: Vec<u8>,
+    /// A snapshot's decompressed state, or a log segment without its trailers.
+    decoded: Option<Vec<u8>>,
+}
+
 impl Footprint {
     /// Finds and decrypts the envelopes of the person with this name.
     pub fn collect(dir: &Path, events: &[u64], name: &str) -> Footprint {
@@ -28,7 +35,9 @@ impl Footprint {
         let (mut texts, mut keys, mut derived) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         // Another person's phone number may end in the same digits, so hashes that others share are excluded.
         let mut shared = BTreeSet::new();
-        for (_, bytes) in contents(dir) {
+        // In a raw log, a sector's trailer can fall among an envelope's empty tags. That envelope still decrypts, and
+        // has a false tag of nearly all zeros, which unrelated data matches.
+        for bytes in contents(dir).into_iter().map(|file| file.decoded.unwrap_or(file.raw)) {
             // An encoded envelope starts with the master key's ID, so try to decode one at each occurrence.
             let id = master.id().to_le_bytes();
             for envelope in match_offsets(&bytes, &id).filter_map(|at| Envelope::take(&mut &bytes[at..])) {
@@ -96,12 +105,13 @@ fn files_with(dir: &Path, needles: &[&Vec<u8>]) -> BTreeSet<PathBuf> {
         (0..bytes.len())
             .any(|at| by_first_byte[usize::from(bytes[at])].iter().any(|needle| bytes[at..].starts_with(needle)))
     };
-    let found = contents(dir).into_iter().filter(|(_, bytes)| has_match(bytes));
-    found.map(|(file, _)| file).collect()
+    let found =
+        contents(dir).into_iter().filter(|it| has_match(&it.raw) || it.decoded.as_deref().is_some_and(has_match));
+    found.map(|it| it.path).collect()
 }
 
-/// Reads every file under `dir`. Snapshots and log segments appear twice: raw and decoded.
-fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+/// Reads every file under `dir`.
+fn contents(dir: &Path) -> Vec<FileContents> {
     let mut all = Vec::new();
     for entry in dir.read_dir().unwrap() {
         let path = entry.unwrap().path();
@@ -113,24 +123,24 @@ fn contents(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
             read => read.unwrap(),
         };
-        match path.extension().and_then(|it| it.to_str()) {
+        let decoded = match path.extension().and_then(|it| it.to_str()) {
             Some("snap") => {
                 // A snapshot has a 46-byte header with the metadata's length at offset 14, then metadata and compressed
                 // state.
                 let meta_len = u32::from_le_bytes(bytes[14..18].try_into().unwrap()) as usize;
-                let state = zstd::decode_all(&bytes[46 + meta_len..]).unwrap();
-                all.push((path.clone(), state));
+                Some(zstd::decode_all(&bytes[46 + meta_len..]).unwrap())
             }
             Some("wal") => {
                 // Each 512-byte sector ends with a 4-byte trailer. Unused sectors are all zeros.
                 let used: Vec<_> = bytes.chunks(512).filter(|sector| *sector != [0; 512]).collect();
                 let data: Vec<_> = used.iter().map(|sector| &sector[..508]).collect();
-                all.push((path.clone(), data.concat()));
+                let decoded = data.concat();
                 bytes = used.concat();
+                Some(decoded)
             }
-            _ => {}
-        }
-        all.push((path, bytes));
+            _ => None,
+        };
+        all.push(FileContents { path, raw: bytes, decoded });
     }
     all
 }
