@@ -201,10 +201,16 @@ mod tests {
 
     const CHECKED_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
 
-    fn assert_compatible_with(earlier: &str) {
+    /// The changes since the latest release that have an upgrade step in CHANGELOG.md.
+    const ANNOUNCED: [&str; 2] = [
+        "get /v1/events/{event_id}/orders/{order_id}/timeline 200 application/json .steps [] .kind: has another enum",
+        "get /v1/events/{event_id}/products 200 application/json .products [] .kind: has another enum",
+    ];
+
+    fn assert_breaks(earlier: &str, expected: &[&str]) {
         let [earlier, current] = [earlier, &OPENAPI].map(|text| serde_json::from_str(text).expect("is JSON"));
         let breaks = additions::breaking_changes(&earlier, &current);
-        assert!(breaks.is_empty(), "{}", breaks.join("\n"));
+        assert!(breaks == expected, "{}", breaks.join("\n"));
     }
 
     /// After an intended change, run `OPENAPI=write cargo test --workspace openapi`. It accepts only additions.
@@ -212,7 +218,7 @@ mod tests {
     fn checked_in_document_is_up_to_date() {
         if std::env::var_os("OPENAPI").is_some() {
             if let Ok(checked_in) = fs::read_to_string(CHECKED_IN) {
-                assert_compatible_with(&checked_in);
+                assert_breaks(&checked_in, &[]);
             }
             fs::write(CHECKED_IN, &*OPENAPI).unwrap();
         }
@@ -222,7 +228,7 @@ mod tests {
     #[test]
     fn document_is_compatible_with_the_latest_release() {
         let released = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released/300094dd/openapi.json");
-        assert_compatible_with(&fs::read_to_string(released).unwrap());
+        assert_breaks(&fs::read_to_string(released).unwrap(), &ANNOUNCED);
     }
 
     #[test]
