@@ -267,6 +267,8 @@ fn recipient_gets_one_email_when_it_is_due_unless_refunded_or_erased() {
         group: 0,
     };
     let mut bought = Theatre::new();
+    // The dispatcher does this on a node. An event without a destination writes nothing to its outbox.
+    bought.send(seller, Service::SetDefaultEmail { destination: "mail".into() }).unwrap();
     bought.send(SaleId(2), hold(2, 0)).unwrap();
     assert_eq!(bought.send(SaleId(2), describe(2)), Err(Rejection::NotForGiftCards));
     bought.send(seller, hold(1, 0)).unwrap();
