@@ -200,7 +200,7 @@ export async function articleDialog(page, path, productId) {
     const at = articles.findIndex(({ variants }) => variants.some(({ product_id }) => ids.has(product_id)));
     const body = { instructions, articles: at < 0 ? [...articles, saved] : articles.with(at, saved) };
     await send("PUT", `${path}/goods-terms`, body, stepKey(key, 1));
-    page.reload();
+    return page.reload();
   }
   formDialog(t(article ? "goods.edit" : "goods.add"), articleFields(article), save, submit(t("goods.save")));
 }
@@ -215,7 +215,7 @@ export function instructionsDialog(page, path, current) {
   async function save({ instructions }, key) {
     const { goods } = await get(`${path}/tariff`);
     await send("PUT", `${path}/goods-terms`, { instructions, articles: goods?.articles ?? [] }, key);
-    page.reload();
+    return page.reload();
   }
   formDialog(t("goods.instructions"), instructionsField(current), save, submit(t("goods.save")));
 }
