@@ -1,8 +1,8 @@
-//! `SavePass`, `ForgetPass` and `RecordPassUpdates`, and the reads that decide what a saved wallet pass may show.
-//!
-//! The submitting node has checked that the caller holds the pass.
+//! The commands for saved wallet passes, and the reads that decide what such a pass may show.
 
-use std::sync::Arc;
+mod forget_pass;
+mod record_pass_updates;
+mod save_pass;
 
 use onsale_core::check_in::Reason;
 use onsale_core::ids::{OrderId, PartnerId};
@@ -10,12 +10,10 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::ticket::TicketNumber;
 
-use crate::command::service::{CommandResult, check_len, success};
 use crate::event::queries::EventQuery;
 use crate::orders::saved_passes::{Keeper, PassId, SavedPass, Wallet};
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
-use crate::sale::after_sale::TEXT_MAX;
 
 /// The most passes that are updated at once.
 const BATCH_MAX: usize = 64;
@@ -126,56 +124,5 @@ impl Sale {
             Err(Reason::Canceled) if has_season_code() => PassStatus::SeasonOnly,
             Err(_) => PassStatus::Void,
         }
-    }
-
-    /// Accepts a pass whose ticket has ended meanwhile, so that it gets voided.
-    pub(crate) fn save_pass(&mut self, id: PassId, push_token: &str, language: &str) -> CommandResult {
-        check_len(push_token.len().max(language.len()), TEXT_MAX)?;
-        if self.nth_order(id.ticket.order) != Some(id.order) {
-            return Err(Rejection::UnknownOrder);
-        }
-        if u32::from(id.ticket.place) >= self.issued_ticket_count(id.order)
-            || id.generation > self.ticket_codes.generation(id.ticket)
-        {
-            return Err(Rejection::UnknownTicket);
-        }
-        let displaced = self.extensions.saved_passes.as_ref().map_or(Ok(None), |it| it.displaced_by(id))?;
-
-        self.checks_passed = true;
-        let passes = Arc::make_mut(self.extensions.saved_passes.get_or_insert_default());
-        passes.insert(id, push_token, language, self.now_ms);
-        if let Some(old) = displaced {
-            passes.remove(old);
-        }
-        success()
-    }
-
-    pub(crate) fn forget_pass(&mut self, id: PassId) -> CommandResult {
-        self.checks_passed = true;
-        if let Some(passes) = &mut self.extensions.saved_passes {
-            Arc::make_mut(passes).remove(id);
-        }
-        success()
-    }
-
-    /// Each pass comes with the `changed_ms` that it had when it was read. One that has changed since stays due.
-    pub(crate) fn record_pass_updates(&mut self, updated: &[(PassId, u64)], gone: &[(PassId, u64)]) -> CommandResult {
-        check_len(updated.len().saturating_add(gone.len()), BATCH_MAX)?;
-
-        self.checks_passed = true;
-        if let Some(passes) = &mut self.extensions.saved_passes {
-            let passes = Arc::make_mut(passes);
-            for (id, changed_ms) in updated {
-                if passes.is_unchanged_since(*id, *changed_ms) {
-                    passes.mark_updated(*id);
-                }
-            }
-            for (id, changed_ms) in gone {
-                if passes.is_unchanged_since(*id, *changed_ms) {
-                    passes.remove(*id);
-                }
-            }
-        }
-        success()
     }
 }
