@@ -7,6 +7,8 @@
 mod declare;
 mod guard;
 mod kind;
+#[macro_use]
+mod leader_table;
 mod message;
 #[macro_use]
 mod organiser_table;

@@ -1,5 +1,5 @@
 //! The table of commands. One row declares a command; the file named in the row carries it out.
-//! The rows of an organiser's own commands are in `organiser_table`.
+//! The rows of an organiser's own commands are in `organiser_table`, and the leader's other ones in `leader_table`.
 //!
 //! A row begins with the number, the kind and the columns of `CommandInfo`: the name, who sends it, whether it can take
 //! or free seats, whether a retry gets the `Remembered` result or is safely `Repeated`, its category in metrics, and
@@ -58,7 +58,7 @@ use crate::returns::ManualRefund;
 use crate::sale::Sale;
 use crate::tickets::{Resolution, TicketDetails};
 
-with_organiser_commands! {
+with_leader_commands! {
     |sale, request, partner, now_ms, changes|
 
     1 PlaceHold "place_hold" Partner Takes Remembered Hold 1;
@@ -126,8 +126,6 @@ with_organiser_commands! {
     51 RefundCharge "refund_charge" Operator Neither Remembered Other 2;
     60 JoinRoom "join_room" Partner Neither Repeated Join 1;
     61 LeaveRoom "leave_room" Partner Neither Repeated Other 1;
-    62 ReleaseVisitors "release_visitors" Leader Neither Repeated Other 1;
-    63 ExpireHolds "expire_holds" Leader Frees Repeated Other 1;
     // Sent by any node that receives an update from a payment provider.
     64 RecordCharge "record_charge" Provider Neither Repeated Checkout 2;
     65 RecordRefund "record_refund" Provider Frees Repeated Other 2;
@@ -173,40 +171,15 @@ with_organiser_commands! {
     83 RecordDispute "record_dispute" Provider Frees Repeated Other 2 =>
         { order: OrderId, charge: ChargeName, dispute: Dispute }
         seasons: Ok(()), apply: sale.record_dispute(*order, charge, *dispute, changes);
-    84 RecordDelivery "record_delivery" Leader Neither Repeated Other 2 =>
-        { delivery: Delivery }
-        seasons: Ok(()), apply: sale.record_delivery(delivery);
-    85 SweepOrders "sweep_orders" Leader Frees Repeated Other 2 =>
-        seasons: Ok(()), apply: sale.sweep_orders(changes);
     86 BuySeason "buy_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference }
         seasons: Ok(()), apply: sale.buy_season(partner, *hold, *order, events, payment, changes);
     87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
         { order: OrderId } [1 by_tiers: bool => SeasonReturns]
         seasons: Ok(()), apply: sale.cancel_season(partner, *order, *by_tiers);
-    // `replay::seasons` describes 88 to 91, 93, 94 and 106, which `AdvanceSeasons` has replaced.
-    88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
-        { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }
-        seasons: Ok(()), apply: sale.pin_season(*order, *round, terms, seats, *paid, changes);
-    89 DecideSeason "decide_season" Leader Frees Repeated Other 2 =>
-        { order: OrderId, round: u32, refusal: Option<Refusal> }
-        seasons: Ok(()), apply: sale.decide_season(*order, *round, *refusal, changes);
-    90 SettleSeason "settle_season" Leader Frees Repeated Other 2 =>
-        { order: OrderId, round: u32, terms: Terms, is_agreed: bool }
-        seasons: Ok(()), apply: sale.settle_season(*order, *round, terms, *is_agreed, changes);
-    91 FinishSeason "finish_season" Leader Frees Repeated Other 2 =>
-        { order: OrderId, round: u32 }
-        seasons: Ok(()), apply: sale.finish_season(*order, *round, changes);
     92 PaySeason "pay_season" Partner Neither Remembered Checkout 2 =>
         { hold: HoldId, order: OrderId, parts: Vec<(SaleId, i64)>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_season(partner, *hold, *order, parts, *provider);
-    // Sent by the leader of an event whose part of a season ticket was returned, to the first event and to its own.
-    93 RefundShare "refund_share" Leader Neither Repeated Other 2 =>
-        { order: OrderId, event: SaleId, left: i64 }
-        seasons: Ok(()), apply: Ok(sale.apply_refund_share(*order, *event, *left));
-    94 NoteShare "note_share" Leader Neither Repeated Other 2 =>
-        { order: OrderId, left: i64 }
-        seasons: Ok(()), apply: sale.note_share(*order, *left);
     95 SetPrivacy "set_privacy" Operator Neither Remembered Other 2 =>
         { terms: Arc<Privacy> }
         seasons: Ok(()), apply: sale.set_privacy(terms);
@@ -217,12 +190,6 @@ with_organiser_commands! {
     97 NoteReading "note_reading" Operator Neither Repeated Other 2 =>
         { reading: DisclosureKind, numbers: Vec<u32> }
         seasons: Ok(()), apply: sale.vault_mut().note_reading(numbers);
-    98 ExpireEnvelopes "expire_envelopes" Leader Neither Repeated Other 2 =>
-        { starts_at_ms: u64 }
-        seasons: Ok(()), apply: sale.expire_envelopes(*starts_at_ms);
-    149 ExpireTexts "expire_texts" Leader Neither Repeated Other 5 =>
-        { starts_at_ms: u64 }
-        seasons: Ok(()), apply: sale.expire_texts(*starts_at_ms);
     99 RecordCheck "record_check" Operator Neither Repeated Other 2 =>
         { envelope: u32, is_match: bool }
         seasons: Ok(()), apply: sale.vault_mut().record_check(*envelope, *is_match, now_ms);
@@ -246,12 +213,6 @@ with_organiser_commands! {
     104 HoldAtCounter "hold_at_counter" Operator Frees Remembered Other 3 =>
         { hold: HoldId, cart: Box<CounterCart> }
         seasons: Ok(()), apply: sale.hold_at_counter(request, *hold, cart, changes);
-    105 SetSchedule "set_schedule" Leader Neither Repeated Other 3 =>
-        { schedule: Schedule }
-        seasons: Ok(()), apply: sale.set_schedule(*schedule, changes);
-    106 NoteDispute "note_dispute" Leader Neither Repeated Other 3 =>
-        { order: OrderId, first: SaleId, status: DisputeStatus }
-        seasons: Ok(()), apply: Ok(sale.apply_note_dispute(*order, *first, *status));
     107 LeaveTestMode "leave_test_mode" Operator Frees Remembered Other 3 =>
         {
             /// Replaces the secret of the test tickets.
@@ -297,9 +258,6 @@ with_organiser_commands! {
             alias_secret: [u8; 32],
         }
         seasons: Ok(()), apply: sale.set_room_fairness(*is_fair, *scarce_pass_tickets, *alias_secret);
-    228 KeepPasses "keep_passes" Leader Neither Repeated Other 5 =>
-        { for_ms: u64 }
-        seasons: Ok(()), apply: sale.keep_passes(*for_ms);
     113 JoinWithNames "join_with_names" Partner Neither Repeated Join 3 =>
         { visitor: VisitorId, class: u8, holders: Vec<Arc<Envelope>> }
         seasons: Ok(()), apply: sale.join_with_names(request, *visitor, *class, holders);
@@ -329,15 +287,6 @@ with_organiser_commands! {
     119 DescribeVisitor "describe_visitor" Partner Neither Repeated Other 3 =>
         { visitor: VisitorId, contact: Arc<Envelope> }
         seasons: Ok(()), apply: sale.describe_visitor(partner, *visitor, contact);
-    120 DropCheckouts "drop_checkouts" Leader Neither Repeated Other 3 =>
-        { orders: Vec<OrderId> }
-        seasons: Ok(()), apply: sale.drop_checkouts(orders);
-    121 SetDefaultEmail "set_default_email" Leader Neither Repeated Other 3 =>
-        { destination: String }
-        seasons: Ok(()), apply: sale.set_default_email(destination);
-    122 RecordAttempts "record_attempts" Leader Neither Repeated Other 3 =>
-        { attempts: Attempts }
-        seasons: Ok(()), apply: sale.record_attempts(attempts);
     123 ResolveMessages "resolve_messages" Operator Neither Remembered Other 3 =>
         { resolution: Resolution }
         seasons: Ok(()), apply: sale.resolve_messages(resolution);
@@ -354,18 +303,6 @@ with_organiser_commands! {
     239 SetOnlineAccess "set_online_access" Operator Neither Remembered Other 5 =>
         { change: Option<Box<crate::event::online::OnlineChange>> }
         seasons: Ok(()), apply: sale.set_online_access(change.as_deref(), changes);
-    127 RecordHolders "record_holders" Leader Neither Repeated Other 4 =>
-        { holdings: Vec<crate::money::ledger::holders::Holding> }
-        seasons: Ok(()), apply: sale.record_holders(holdings);
-    129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
-        { since_ms: u64, to_ms: u64 }
-        seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);
-    144 AddBuyerEmail "add_buyer_email" Leader Neither Repeated Other 5 =>
-        { destination: String, next: u32 }
-        seasons: Ok(()), apply: sale.add_buyer_email(destination, *next);
-    148 SetClockOffset "set_clock_offset" Leader Neither Repeated Other 5 =>
-        { last_ms: u64, offset_ms: u64 }
-        seasons: Ok(()), apply: sale.set_clock_offset(*last_ms, *offset_ms);
     130 Import "import" Operator Frees Repeated Other 3 =>
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(*id, step, changes);
@@ -409,9 +346,6 @@ with_organiser_commands! {
         { hold: HoldId, email: EmailTags } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
         seasons: sale.commitments().check_unpinned_hold(*hold, partner),
         apply: sale.drop_used_discounts(partner, *hold, *email, used_elsewhere);
-    143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
-        { resets: u32, orders: crate::money::invoicing::FiledInvoices }
-        seasons: Ok(()), apply: sale.record_invoices(*resets, orders);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
@@ -448,9 +382,6 @@ with_organiser_commands! {
     251 ForgetPass "forget_pass" Operator Neither Repeated Other 5 =>
         { pass: PassId }
         seasons: Ok(()), apply: sale.forget_pass(*pass);
-    252 RecordPassUpdates "record_pass_updates" Leader Neither Repeated Other 5 =>
-        { updated: Vec<(PassId, u64)>, gone: Vec<(PassId, u64)> }
-        seasons: Ok(()), apply: sale.record_pass_updates(updated, gone);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
             hold: HoldId, buyer: BuyerId, contact: Arc<Envelope>, is_verified: bool,
@@ -550,56 +481,21 @@ with_organiser_commands! {
         seasons: Ok(()),
         apply: sale.record_manual_refund(*order, charge,
             ManualRefund { amount: *amount, reference, at_provider: *at_provider, force: *force }, changes);
-    180 RewrapEnvelopes "rewrap_envelopes" Leader Neither Repeated Other 4 =>
-        {
-            /// Each envelope's number and fingerprint, with its new wrapped key.
-            keys: Vec<((u32, u128), Vec<u8>)>,
-        }
-        seasons: Ok(()), apply: sale.rewrap_envelopes(keys);
-    181 DeliverMessages "deliver_messages" Leader Frees Repeated Other 4 =>
-        { batch: Batch }
-        seasons: Ok(()), apply: sale.deliver_messages(batch, changes);
-    182 AcknowledgeMessages "acknowledge_messages" Leader Frees Repeated Other 4 =>
-        { peer: SaleId, up_to: Serial, is_gone: bool }
-        seasons: Ok(()), apply: sale.acknowledge_messages(*peer, *up_to, *is_gone, changes);
-    183 ExpireTransactions "expire_transactions" Leader Frees Repeated Other 4 =>
-        seasons: Ok(()), apply: sale.expire_transactions(changes);
-    184 Resolve "resolve" Leader Frees Repeated Other 4 =>
-        {
-            epoch: u64,
-            /// No log has lost an entry from before this time.
-            since_ms: u64,
-        }
-        seasons: Ok(()), apply: sale.start_resolver(*epoch, *since_ms, changes);
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
         seasons: Ok(()), apply: sale.protocol_mut().dismiss_discrepancy(*serial);
-    202 FinishSeriesUpdate "finish_series_update" Leader Neither Repeated Other 4 =>
-        { number: u64, report: Vec<u8> }
-        seasons: Ok(()), apply: sale.finish_series_update(*number, report);
     203 Reschedule "reschedule" Operator Frees Repeated Other 4 =>
         { new: Box<crate::event::directory::NewSchedule> }
         seasons: Ok(()), apply: sale.reschedule(new, changes);
-    186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
-        { epoch: u64, term: u64, events: Vec<SaleId> }
-        seasons: Ok(()), apply: sale.resolve_takeover(*epoch, *term, events, changes);
     220 StageExchange "stage_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, contact: Option<Arc<Envelope>>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: Ok(()), apply: sale.stage_exchange(exchange, contact.as_ref(), holders);
     221 BeginExchange "begin_exchange" Operator Neither Repeated Other 4 =>
         { exchange: Box<Exchange>, note: Option<Arc<Envelope>> }
         seasons: Ok(()), apply: sale.begin_exchange(exchange, note.as_ref(), changes);
-    222 CommitImport "commit_import" Leader Frees Repeated Other 4 =>
-        { manifest: Box<Manifest> }
-        seasons: Ok(()), apply: sale.commit_import(manifest, changes);
-    223 AbortImport "abort_import" Leader Frees Repeated Other 4 =>
-        { id: u128 }
-        seasons: Ok(()), apply: sale.abort_import(*id, changes);
     176 UndoImport "undo_import" Operator Frees Repeated Other 4 =>
         { id: u128, event: SaleId, deleted: Vec<SaleId> }
         seasons: Ok(()), apply: sale.undo_import(*id, *event, deleted, changes);
-    230 AdvanceSeasons "advance_seasons" Leader Frees Repeated Other 4 =>
-        seasons: Ok(()), apply: sale.advance_seasons(changes);
     231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>
         { event: SaleId, basket: Arc<crate::orders::basket_part::Basket>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_basket(partner, *event, basket, *provider, changes);
@@ -609,10 +505,4 @@ with_organiser_commands! {
     235 AttachReferral "attach_referral" Partner Neither Repeated Other 4 =>
         { hold: HoldId, code: String }
         seasons: Ok(()), apply: sale.attach_referral(partner, *hold, code);
-    237 SetSellers "set_sellers" Leader Neither Repeated Other 4 =>
-        { sellers: Arc<crate::event::sellers::Sellers> }
-        seasons: Ok(()), apply: sale.set_sellers(sellers);
-    238 AdmitLostHold "admit_lost_hold" Leader Neither Repeated Other 4 =>
-        { hold_key: u128 }
-        seasons: Ok(()), apply: sale.admit_lost_hold(*hold_key);
 }
