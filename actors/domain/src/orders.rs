@@ -3,6 +3,7 @@
 
 pub mod basket_part;
 pub(crate) mod checkout_terms;
+pub mod collection;
 pub mod corrections;
 mod funds;
 pub mod gifts;

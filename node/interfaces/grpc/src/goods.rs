@@ -2,7 +2,8 @@
 
 use onsale_core::ids::OrderId;
 use onsale_domain::Sale;
-use onsale_domain::event::goods::{Article, Item, Variant};
+use onsale_domain::event::goods::{Article, Variant};
+use onsale_domain::orders::collection::Item;
 use onsale_proto::channel::v1 as pb;
 
 pub(crate) fn terms(sale: &Sale) -> Option<pb::GoodsTerms> {
