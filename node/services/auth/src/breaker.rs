@@ -92,6 +92,11 @@ pub struct Permit {
 }
 
 impl Breaker {
+    /// Returns the name under which its overrides are stored.
+    pub fn name(&self) -> Option<&str> {
+        self.0.as_ref().map(|shared| shared.name.as_str())
+    }
+
     pub fn admit(&self) -> Result<Permit, Deferred> {
         let mut is_probe = false;
         if let Some(shared) = &self.0 {

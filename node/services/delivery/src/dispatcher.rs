@@ -26,13 +26,13 @@ use anyhow::anyhow;
 use async_trait::async_trait;
 use onsale_actors::SaleHandle;
 use onsale_actors::outbox_worker::{DeliveryRound, Destinations};
-use onsale_auth::breaker::{Breakers, Kind};
+use onsale_auth::breaker::{Breaker, Breakers, Kind};
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::{Attempts, OutboxCursor};
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
-use onsale_map::Map;
+use onsale_map::{Map, ROOT_GROUP};
 use onsale_post::{Adapter, DestinationConfig, PayloadKind};
 use onsale_units::Message;
 use prometheus::Registry;
@@ -246,6 +246,16 @@ impl Dispatcher {
         Some(map.sales.get(&event_id.0)?.organiser.clone())
     }
 
+    /// Applies a breaker's stored override. Returns `None` while the node's map may lack it: after a restart, a sale
+    /// can have its leader before the map has caught up.
+    fn apply_override(&self, breaker: &Breaker) -> Option<()> {
+        let Some(name) = breaker.name() else { return Some(()) };
+        let router = self.router.upgrade()?;
+        let cluster = router.cluster().filter(|it| it.has_caught_up(ROOT_GROUP))?;
+        breaker.apply_override(cluster.map().overrides.get(name), cluster.clock().confirmed_ms());
+        Some(())
+    }
+
     /// Returns the command that switches an event's default email to a new server, or that skips its pending emails if
     /// there is no server. The first server gets the recent ones that were skipped.
     async fn redirect(&self, sale: &SaleHandle, from: &OutboxCursor) -> Option<Service> {
@@ -292,6 +302,10 @@ impl Destinations for Dispatcher {
             tokio::time::sleep(SERVER_POLL).await;
             return DeliveryRound::default();
         };
+        if self.apply_override(&destination.breaker).is_none() {
+            tokio::time::sleep(RECORD_EVERY).await;
+            return DeliveryRound::default();
+        }
         let is_email = destination.config.carries == PayloadKind::Email;
         let is_smtp = is_email && !destination::is_webhook(&destination.config);
         let stopping = is_smtp.then(|| self.stopping.subscribe());

@@ -155,7 +155,10 @@ fn every_message_arrives_despite_receiver_failures() {
     for node in 0..3 {
         sale.local.wait_ready(node, std::time::Duration::from_secs(60)).unwrap();
     }
-    until("the webhook is still disabled", || is_disabled(&sale));
+    until("the webhook is still disabled", || {
+        assert_eq!(receiver.lock().unwrap().attempts, 0, "a disabled webhook was called");
+        is_disabled(&sale)
+    });
     assert_eq!(receiver.lock().unwrap().attempts, 0);
     sale.ctl("breakers close post:orders");
     drain(&sale, 200);
