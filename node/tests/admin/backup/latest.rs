@@ -87,10 +87,14 @@ fn restore_in_place_needs_one_command_on_each_node() {
     }
 
     (0..3).for_each(|node| local.restart(node).unwrap());
-    until("three nodes vote in every group", || {
-        let groups = local.api().groups().ok()?;
-        (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
-    });
+    local.wait_ready(0, Duration::from_secs(60)).unwrap();
+    // The groups grow one after another, so each gets its own time limit.
+    for count in 1..=3 {
+        until(&format!("three nodes vote in {count} of the 3 groups"), || {
+            let groups = local.api().groups().ok()?;
+            (groups.len() == 3 && groups.iter().filter(|it| it.voters.len() == 3).count() >= count).then_some(())
+        });
+    }
     let report = ctl(&local, &["recovery", "show", "--wait"]).unwrap();
     assert_contains(&report, "orders reinstated from it: 1");
     assert_contains(&report, &format!("continues at: {}/generation-2", config.backup.to));
