@@ -142,6 +142,28 @@ async function exchangeDate(page, { cluster, url }) {
   await follow(page, "#continue");
 }
 
+/** Buys a membership in euros, which has the right of withdrawal. */
+async function withdraw(page, { cluster, url }) {
+  const plan = '[[section]]\nname = "Card"\nplaces = 100';
+  const prices = 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Card = 50 }';
+  const [id] = await cluster.apply(
+    cluster.write(`name = "Friends"
+      plan = "${cluster.write(plan)}"
+      prices = "${cluster.write(prices)}"
+      policy = "${cluster.write("[returns]")}"
+      open = false`),
+  );
+  await cluster.call("PUT", `/v1/events/${id}/membership-plan`, { class: "club", months: 12, tickets_per_event: 2 });
+  await cluster.call("POST", `/v1/events/${id}/open`);
+  await open(page, url(`/e/${id}/places`));
+  await page.locator("[name='n.0.adult']").evaluate((field) => (field.value = "1"));
+  await follow(page, "#continue");
+  await checkOut(page, { email: "member@example.org" });
+  await page.click("button[value=pay]");
+  await page.waitForURL(/\/o\//);
+  await follow(page, "a[href$='/withdraw']");
+}
+
 async function openEveryPage(shop) {
   const { cluster, url, tab } = shop;
   const page = await tab();
@@ -151,6 +173,7 @@ async function openEveryPage(shop) {
 
   const id = await cluster.event({ policy: "config/policies/theatre.toml" });
   const email = "every-page@example.org";
+  await withdraw(page, shop);
   await browse(page, shop, id);
   await queue(page, shop);
   await waitAndGive(page, shop);
