@@ -79,7 +79,7 @@ test("a gift card is bought online, and pays in parts for other events", async (
       await buyer.locator("#pay").waitFor();
     }
     await buyer.locator("summary", { hasText: "gift card" }).last().click();
-    await buyer.locator("input[name$=code]").last().fill(code.toLowerCase());
+    await buyer.locator("input[name$=code]:not([name^=billing])").last().fill(code.toLowerCase());
     await buyer.locator("button[id$=apply]").last().click();
   }
   await enterCode(shop, [first, second]);
